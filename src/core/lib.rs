@@ -1,11 +1,12 @@
-//! The pure core of DistKV: all decisions of nodes and clients, without the system that they run
-//! on.
+//! The deterministic core of DistKV: the logic of nodes and clients, without any I/O.
 //!
-//! Nothing here reads a clock, a socket, a file, a thread or an environment variable: time and
-//! randomness are arguments, effects are outputs. Layers, lowest first: [`types`], [`time`], [`rng`],
-//! [`mutant`], [`resources`], [`events`]; [`config`]; [`coding`]; [`storage`], [`transport`],
-//! [`netem`], [`kv`], [`history`]; [`paxos`], [`client`]; [`replica`]; [`driver`]. Imports point
-//! downward only.
+//! This crate does not use clocks, sockets, files, threads or environment variables. Time and
+//! randomness are passed in as arguments, and side effects are returned as outputs.
+//!
+//! The modules form layers, and each imports only from lower layers. From lowest to highest, they
+//! are: [`types`], [`time`], [`rng`], [`mutant`], [`resources`], [`events`]; [`config`];
+//! [`coding`]; [`storage`], [`transport`], [`netem`], [`kv`], [`history`]; [`paxos`], [`client`];
+//! [`replica`]; [`driver`].
 #![cfg_attr(
     test,
     allow(

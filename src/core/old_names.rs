@@ -17,23 +17,23 @@ pub mod coding {
     use std::fmt;
     use std::str::FromStr;
 
-    /// One of the first three libraries for Reed-Solomon codes. [`NamedBackend`] has all.
+    /// One of the three original Reed-Solomon libraries. [`NamedBackend`] covers all backends.
     #[derive(
         Clone, Copy, Debug, Default, PartialEq, Eq, PartialOrd, Ord, Hash, Serialize, Deserialize,
     )]
     #[serde(rename_all = "kebab-case")]
     pub enum Backend {
-        /// `reed-solomon-erasure` with its SIMD code in C.
+        /// The `reed-solomon-erasure` crate, with its SIMD routines written in C.
         ReedSolomonErasure,
-        /// `reed-solomon-simd`: O(n log n), made for many and large shards.
+        /// The `reed-solomon-simd` crate, an O(n log n) algorithm designed for many large shards.
         ReedSolomonSimd,
-        /// `rusty_erasure`: the arithmetic of ISA-L in Rust.
+        /// The `rusty_erasure` crate, a Rust implementation of the algorithms of ISA-L.
         #[default]
         RustyErasure,
     }
 
     impl Backend {
-        /// All three.
+        /// All variants.
         pub const ALL: [Self; 3] =
             [Self::ReedSolomonErasure, Self::ReedSolomonSimd, Self::RustyErasure];
     }
@@ -45,7 +45,7 @@ pub mod coding {
     }
 
     impl Coder {
-        /// As [`Self::named`].
+        /// Creates a coder in the same way as [`Self::named`].
         pub fn new(backend: Backend, code: Code) -> Self {
             Self::named(backend.into(), code)
         }
@@ -140,12 +140,12 @@ impl Replica {
 }
 
 impl State {
-    /// The earlier name of [`Self::write_snapshot`].
+    /// An alias of [`Self::write_snapshot`], kept for compatibility.
     pub fn write_image(&self, to: &mut Writer) {
         self.write_snapshot(to);
     }
 
-    /// The earlier name of [`Self::read_snapshot`].
+    /// An alias of [`Self::read_snapshot`], kept for compatibility.
     pub fn read_image(from: &mut Reader) -> Result<Self, DecodeError> {
         Self::read_snapshot(from)
     }

@@ -33,23 +33,23 @@ struct Row {
     lacks: fn() -> Option<&'static str>,
 }
 
-/// Any library for Reed-Solomon codes that this program has. It is parsed from its name.
+/// A Reed-Solomon coding library that is built into this version. It can be parsed from its name.
 #[derive(Clone, Copy, PartialEq, Eq, PartialOrd, Ord, Hash, Serialize, Deserialize)]
 #[serde(try_from = "String", into = "String")]
 pub struct NamedBackend(usize);
 
-/// A name that no backend has.
+/// The error for an unknown backend name.
 #[derive(Clone, Debug, Error, PartialEq, Eq)]
 #[error("'{0}' is not one of {names}", names = names())]
 pub struct BackendError(pub String);
 
 impl NamedBackend {
-    /// All backends.
+    /// Returns all backends.
     pub fn all() -> impl Iterator<Item = Self> + Clone {
         (0..TABLE.len()).map(Self)
     }
 
-    /// Its name in files and on the command line.
+    /// Returns the name used in configuration files and on the command line.
     #[must_use]
     pub const fn name(self) -> &'static str {
         TABLE[self.0].name
@@ -80,7 +80,7 @@ impl NamedBackend {
     }
 }
 
-/// The default is the fastest backend, by `benches/coding.rs`.
+/// The default is the fastest backend, as measured by `benches/coding.rs`.
 impl Default for NamedBackend {
     fn default() -> Self {
         super::Backend::default().into()

@@ -6,20 +6,22 @@ use smallvec::SmallVec;
 use std::fmt::Debug;
 use thiserror::Error;
 
-/// The arithmetic of one code, over slices of equal, even length.
+/// The encoding and decoding operations of one erasure code. All slices have the same, even length.
 pub trait ErasureCode: Debug + Send {
-    /// Fills `parity`: m buffers from k data slices, in index order.
+    /// Computes the m `parity` shards from the k `data` shards. Both are in index order.
     fn encode(&mut self, data: &[&[u8]], parity: &mut [&mut [u8]]);
 
-    /// Fills `out` with the data shards `lost` (ascending). `present` has one entry for each of the
-    /// n shards, in index order, and exactly k of them are there.
+    /// Reconstructs the data shards in `lost` and writes them to `out` in index order.
+    ///
+    /// `present` has one entry for each of the n shards, in index order. Exactly k entries are
+    /// `Some`.
     fn recover(&mut self, present: &[Option<&[u8]>], lost: ShardSet, out: &mut [&mut [u8]]);
 }
 
 /// A list with an item for each shard. Usual codes need no allocation for it.
 pub(super) type PerShard<T> = SmallVec<[T; 8]>;
 
-/// Why shards cannot be decoded.
+/// An error in decoding a set of shards.
 #[derive(Clone, Debug, Error, PartialEq, Eq)]
 #[expect(missing_docs, reason = "the messages describe the variants and their fields")]
 pub enum CodingError {
@@ -33,7 +35,8 @@ pub enum CodingError {
     Length { index: u8, got: usize, expected: usize, payload_bytes: usize },
 }
 
-/// An encoder and decoder for one code. It keeps the backend's tables and plans between values.
+/// An encoder and decoder for one erasure code. It reuses the backend's tables and decoding plans
+/// across values.
 #[derive(Debug)]
 pub struct Coder {
     code: Code,
@@ -44,31 +47,32 @@ pub struct Coder {
 }
 
 impl Coder {
-    /// A coder for `code`, calculated by `backend`. Its shards carry XXH3 digests.
+    /// Creates a coder for `code` that uses `backend`. Its shards carry XXH3 digests.
     pub fn named(backend: NamedBackend, code: Code) -> Self {
         let is_trivial = code.k() == 1 || code.m() == 0;
         let library = (!is_trivial).then(|| backend.open(code));
         Self { code, library, digests: DigestKind::Xxh3 }
     }
 
-    /// The same coder, but its shards carry digests of `kind`.
+    /// Sets the digest algorithm for the shards that this coder produces.
     #[must_use]
     pub fn with_digests(self, kind: DigestKind) -> Self {
         Self { digests: kind, ..self }
     }
 
-    /// The code that it calculates.
+    /// Returns the erasure code.
     pub const fn code(&self) -> Code {
         self.code
     }
 
-    /// All n shards, indexes ascending. Data shards are slices of `payload`, except for a padded
-    /// last one.
+    /// Encodes `payload` and returns all n shards in index order.
+    ///
+    /// Data shards are slices of `payload`, unless they need padding.
     pub fn encode(&mut self, payload: &Bytes) -> Vec<Shard> {
         self.encode_some(payload, ShardSet::first(u32::from(self.code.n())))
     }
 
-    /// The shards in `wanted`, indexes ascending.
+    /// Encodes `payload` and returns the shards in `wanted`, in index order.
     pub fn encode_some(&mut self, payload: &Bytes, wanted: ShardSet) -> Vec<Shard> {
         let (k, n) = (self.code.k(), self.code.n());
         let wanted = wanted.intersection(ShardSet::first(u32::from(n)));
@@ -112,8 +116,10 @@ impl Coder {
         }
     }
 
-    /// Rebuilds the payload of `payload_bytes` from any k distinct shards, in any order; further
-    /// shards are ignored. Digests are not verified here: pass intact shards only.
+    /// Reconstructs a payload of length `payload_bytes` from any k distinct shards.
+    ///
+    /// The shards may be in any order, and additional shards are ignored. Digests are not verified,
+    /// so the caller must pass only intact shards.
     pub fn decode(&mut self, payload_bytes: usize, shards: &[Shard]) -> Result<Bytes, CodingError> {
         let present = self.present(payload_bytes, shards)?;
         let k = usize::from(self.code.k());
@@ -144,7 +150,7 @@ impl Coder {
         Ok(payload.into())
     }
 
-    /// Rebuilds the shards in `wanted` from any k distinct ones.
+    /// Reconstructs the shards in `wanted` from any k distinct shards.
     pub fn rebuild(
         &mut self,
         payload_bytes: usize,

@@ -1,13 +1,14 @@
-//! Erasure codes: one interface to several libraries.
+//! Erasure coding, with a common interface to several Reed-Solomon libraries.
 //!
-//! A [`Coder`] cuts a payload into k data shards (slices of it where the length allows), adds m
-//! parity shards, and rebuilds the payload from any k of the n. It does not verify digests: whoever
-//! receives a shard does. Shards of different codes or backends never mix, because their parity
-//! bytes differ. The backend is therefore part of the cluster's configuration, and the code part of
-//! every value.
+//! A [`Coder`] splits a payload into k data shards, adds m parity shards, and reconstructs the
+//! payload from any k of the n shards. Where the length allows, data shards are slices of the
+//! payload. The receiver of a shard verifies its digest; the coder does not.
 //!
-//! Invariants: the shards of one value are equally long, `Code::shard_bytes(payload)`; the payload
-//! is padded with zeros; k = 1 is replication and needs no arithmetic.
+//! Shards of different codes or backends cannot be combined, because their parity bytes differ. The
+//! backend is therefore part of the cluster configuration, and every value records its code.
+//!
+//! All shards of a value have the same length, which `Code::shard_bytes` returns. The payload is
+//! padded with zeros. A code with k = 1 is replication and needs no computation.
 
 mod backend;
 mod coder;

@@ -8,24 +8,26 @@ use crate::types::Durability;
 use std::collections::BTreeMap;
 use std::fmt::Write as _;
 
-/// Settings by name. A setting that only one of two tables has comes from another program version
-/// and is not compared.
+/// The settings that must be equal on all nodes, by name.
+///
+/// A setting that appears in only one of two tables comes from a different DistKV version and is
+/// not compared.
 #[derive(Clone, Debug, PartialEq, Eq)]
 pub struct Agreed(BTreeMap<String, String>);
 
 /// The first setting in which two tables differ.
 #[derive(Clone, Debug, PartialEq, Eq)]
 pub struct Difference {
-    /// Its name in the cluster file.
+    /// The name of the setting in the cluster file.
     pub name: String,
-    /// Its value in this node's cluster file.
+    /// The value in this node's cluster file.
     pub here: String,
-    /// Its value in the other table.
+    /// The value in the other table.
     pub there: String,
 }
 
 impl Agreed {
-    /// The shared settings of a cluster file.
+    /// Extracts the settings that must be equal on all nodes from a cluster configuration.
     pub fn of(cluster: &ClusterConfig) -> Self {
         let ids: Vec<String> =
             cluster.members.iter().map(|member| member.id.0.to_string()).collect();
@@ -52,7 +54,7 @@ impl Agreed {
         Self(settings.map(|(name, value)| (name.to_owned(), value)).into())
     }
 
-    /// The table as text: a line for each setting, then a checksum.
+    /// Serialises the table as text, with one line per setting followed by a checksum.
     pub fn to_text(&self) -> String {
         let mut text = String::new();
         for (name, value) in &self.0 {
@@ -64,7 +66,8 @@ impl Agreed {
         text
     }
 
-    /// Reads what [`Self::to_text`] wrote; `None` for anything else.
+    /// Parses the output of [`Self::to_text`]. Returns `None` if the text is malformed or its
+    /// checksum is wrong.
     pub fn from_text(text: &str) -> Option<Self> {
         let (body, checksum) = text.split_at(text.rfind(CHECKSUM)?);
         let checksum = u32::from_str_radix(checksum.strip_prefix(CHECKSUM)?.trim_end(), 16).ok()?;
@@ -78,13 +81,14 @@ impl Agreed {
         body.lines().map(setting).collect::<Option<_>>().map(Self)
     }
 
-    /// The first setting in which nodes that run together differ.
+    /// Returns the first setting that differs from `there`, the table of a peer.
     pub fn difference(&self, there: &Self) -> Option<Difference> {
         self.differences(there).next()
     }
 
-    /// The first setting in which this cluster file contradicts `kept`, the table of a data
-    /// directory. Between two starts, times may change and limits may rise.
+    /// Returns the first setting that conflicts with `kept`, the table stored in a data directory.
+    ///
+    /// Timing settings may change across a restart, and limits may increase.
     pub fn misfit(&self, kept: &Self) -> Option<Difference> {
         self.differences(kept).find(|difference| {
             let is_bound = difference.name.starts_with("limits.");
@@ -104,7 +108,7 @@ impl Agreed {
 }
 
 impl Difference {
-    /// How to change the setting safely.
+    /// Returns instructions for changing the setting safely.
     pub fn remedy(&self) -> &'static str {
         match self.name.as_str() {
             "node" => {

@@ -6,51 +6,58 @@ use serde::{Deserialize, Serialize};
 use std::collections::BTreeMap;
 use std::net::SocketAddr;
 
-/// One node of the cluster file.
+/// A node listed in the cluster file.
 #[derive(Clone, Debug, PartialEq, Eq)]
 pub struct Member {
-    /// Unique number of the node, which also names it in ballots.
+    /// The unique id of the node, which also identifies it in ballots.
     pub id: NodeId,
-    /// Address and port on which it listens.
+    /// The address and port on which the node listens.
     pub address: SocketAddr,
 }
 
-/// A valid cluster configuration. Members are sorted by id; the rank of a member is its home shard.
+/// A validated cluster configuration.
+///
+/// Members are sorted by id. The rank of a member in that order is the index of its home shard.
 #[derive(Clone, Debug, PartialEq)]
 pub struct ClusterConfig {
-    /// Number of the cluster. Data directories carry it.
+    /// The cluster id, which is also recorded in every data directory.
     pub cluster: u64,
-    /// The family of the policy. [`Self::named_policy`] is the policy itself.
+    /// The policy family. [`Self::named_policy`] returns the specific policy.
     pub policy: Policy,
-    /// The code of new values.
+    /// The erasure code for new values.
     pub code: Code,
-    /// The policy `hybrid` sends full copies of values shorter than this.
+    /// The size in bytes below which the `hybrid` policy replicates a value in full.
     pub hybrid_bytes: u32,
-    /// Name of the coding backend (`coding::NamedBackend`), kept as text: `coding` is a layer above.
+    /// The name of the coding backend (`coding::NamedBackend`). It is a string because `coding` is
+    /// a higher layer than this module.
     pub backend: String,
-    /// Name of the durability mode: programs read and set it as text. See
-    /// [`Self::durability_mode`].
+    /// The name of the durability mode. [`Self::durability_mode`] returns the parsed value.
     pub durability: String,
-    /// If true, a leader also stores the data shards of its proposals, and so reads them locally.
+    /// Whether the leader also stores all data shards of its proposals, which lets it serve reads
+    /// locally.
     pub leader_copy: bool,
     /// The digest algorithm for new values and their shards.
     pub digest: DigestKind,
-    /// If true, new coded values carry the digests of all their shards.
+    /// Whether new erasure-coded values carry the digests of all their shards.
     pub cross_checksum: bool,
     /// The nodes, sorted by id.
     pub members: Vec<Member>,
-    /// Host names with ports, as written in the file, of the members that have one.
+    /// The `host:port` addresses, as written in the file, of the members that are listed by host
+    /// name.
     pub names: BTreeMap<NodeId, String>,
-    /// Path of the key file, relative to the cluster file. Without one, datagrams are not sealed.
+    /// The path of the key file, relative to the cluster file. Without a key file, datagrams are
+    /// not encrypted.
     pub key_file: Option<String>,
-    /// Contents of the key file, read together with the cluster file and never printed.
+    /// The contents of the key file, which is read together with the cluster file. Keys are never
+    /// printed.
     pub keys: Option<Keys>,
     /// Upper bounds for queues, windows, batches and caches.
     pub limits: Limits,
     /// Intervals and timeouts.
     pub timing: Timing,
-    /// The entries of the file that no other field can hold: the tables `[transport]`, `[storage]` and
-    /// `[netem]`, which those layers parse, and a `policy` that is not the name of a family.
+    /// The entries of the file that have no field of their own. These are the `[transport]`,
+    /// `[storage]` and `[netem]` tables, which their respective layers parse, and `policy` if it is
+    /// not the name of a policy family.
     pub tables: toml::Table,
 }
 
@@ -96,10 +103,10 @@ struct RawMember {
 }
 
 impl ClusterConfig {
-    /// A cluster with default limits and times.
+    /// Creates a configuration with the default limits and timing.
     ///
     /// # Errors
-    /// [`ConfigError`] when the configuration is unsafe or contradictory.
+    /// [`ConfigError`] if the configuration is unsafe or inconsistent.
     pub fn new(
         cluster: u64,
         policy: Policy,
@@ -130,15 +137,15 @@ impl ClusterConfig {
         }
     }
 
-    /// Parses a cluster file without host names.
+    /// Parses a cluster file that contains no host names.
     ///
     /// # Errors
-    /// [`ConfigError`], which names the key and what to change.
+    /// [`ConfigError`], which names the invalid setting and how to correct it.
     pub fn from_toml(text: &str) -> Result<Self, ConfigError> {
         Self::from_toml_with(text, |_, _| None)
     }
 
-    /// Parses a cluster file. `look_up` gives the address of a member that has a host name there.
+    /// Parses a cluster file, using `look_up` to resolve the host names of members.
     pub fn from_toml_with(
         text: &str,
         look_up: impl Fn(NodeId, &str) -> Option<SocketAddr>,
@@ -190,7 +197,8 @@ impl ClusterConfig {
         config.checked()
     }
 
-    /// The cluster file as text; parsing it gives this configuration again.
+    /// Serialises the configuration as a cluster file. Parsing the result yields the same
+    /// configuration.
     pub fn to_toml(&self) -> String {
         let table = |name: &str| self.tables.get(name).and_then(|t| t.as_table().cloned());
         let raw = RawCluster {
@@ -224,8 +232,8 @@ impl ClusterConfig {
         toml::to_string(&raw).expect("every field of a cluster file is plain TOML")
     }
 
-    /// As [`Self::to_toml`], without the settings that have their default values. The cluster then
-    /// gets the defaults of later versions.
+    /// Serialises the configuration like [`Self::to_toml`], but omits settings that have their
+    /// default values. The cluster then adopts the defaults of later versions.
     pub fn to_brief_toml(&self) -> String {
         let table =
             |config: &Self| config.to_toml().parse::<toml::Table>().expect("it was just written");
@@ -237,19 +245,20 @@ impl ClusterConfig {
         own.to_string()
     }
 
-    /// The policy with which the cluster begins.
+    /// Returns the initial policy of the cluster.
     pub fn named_policy(&self) -> NamedPolicy {
         NamedPolicy::of(self.policy, self.tables.get("policy").and_then(toml::Value::as_str))
     }
 
-    /// Sets the policy and its family. [`Self::checked`] tells whether the code fits.
+    /// Sets the policy and its family. Use [`Self::checked`] to verify that the code is valid for
+    /// the policy.
     pub fn set_policy(&mut self, policy: NamedPolicy) {
         self.policy = policy.family();
         self.tables.remove("policy");
         self.tables.extend(policy.own_name().map(|name| ("policy".to_owned(), name.into())));
     }
 
-    /// The first configuration epoch, which the cluster file defines.
+    /// Returns the first configuration epoch, which the cluster file defines.
     pub fn epoch(&self) -> EpochConfig {
         EpochConfig {
             epoch: Epoch(0),
@@ -260,34 +269,36 @@ impl ClusterConfig {
         }
     }
 
-    /// The durability mode. Nodes refuse a cluster file with an unknown name, which counts as
-    /// [`Durability::Sync`] here.
+    /// Returns the durability mode.
+    ///
+    /// An unknown name yields [`Durability::Sync`], but nodes reject a cluster file that contains
+    /// such a name.
     pub fn durability_mode(&self) -> Durability {
         self.durability.parse().unwrap_or_default()
     }
 
-    /// The quorums of this policy and code, checked at construction.
+    /// Returns the quorum sizes for the policy and code, which were validated at construction.
     pub fn quorums(&self) -> Quorums {
         self.epoch().quorums()
     }
 
-    /// The ids of all members.
+    /// Returns the ids of all members.
     pub fn nodes(&self) -> NodeSet {
         self.members.iter().map(|member| member.id.0).collect()
     }
 
-    /// Rank of `node` in the sorted member list: the index of its home shard.
+    /// Returns the rank of `node` in the sorted member list, which is the index of its home shard.
     pub fn rank(&self, node: NodeId) -> Option<u8> {
         let rank = self.members.iter().position(|member| member.id == node)?;
         u8::try_from(rank).ok()
     }
 
-    /// Address on which `node` listens.
+    /// Returns the address on which `node` listens.
     pub fn address(&self, node: NodeId) -> Option<SocketAddr> {
         self.members.iter().find(|member| member.id == node).map(|member| member.address)
     }
 
-    /// Sorts the members and checks everything.
+    /// Sorts the members and validates the configuration.
     pub fn checked(mut self) -> Result<Self, ConfigError> {
         self.members.sort_by_key(|member| member.id);
         check_members(&self.members)?;

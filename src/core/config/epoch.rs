@@ -8,26 +8,27 @@ use super::policy::{check, default_code};
 use super::{ConfigError, Policy, Quorums};
 use crate::types::{Code, DecodeError, Epoch, NODES_MAX, Reader, Writer, invalid};
 
-/// Policy, code and size of the cluster in one epoch.
+/// The policy, erasure code and cluster size of one configuration epoch.
 #[derive(Clone, Copy, Debug, PartialEq, Eq)]
 pub struct EpochConfig {
-    /// Number of the epoch; the cluster file's is 0.
+    /// The epoch number. The cluster file defines epoch 0.
     pub epoch: Epoch,
     /// Number of nodes, N.
     pub nodes: u8,
     /// The policy for values of this epoch.
     pub policy: Policy,
-    /// The code of its coded values.
+    /// The erasure code for values of this epoch.
     pub code: Code,
-    /// `hybrid` sends full copies of values shorter than this.
+    /// The size in bytes below which the `hybrid` policy replicates a value in full.
     pub hybrid_bytes: u32,
 }
 
 impl EpochConfig {
-    /// Checks and completes the epoch: `replicate` always has the code (1, N - 1).
+    /// Validates the epoch, and sets the code to (1, N - 1) if the policy is `replicate`.
     ///
     /// # Errors
-    /// [`ConfigError`] for a code that does not fit the nodes or a quorum inequality that fails.
+    /// [`ConfigError`] if the code does not match the number of nodes or a quorum inequality is
+    /// violated.
     pub fn checked(mut self) -> Result<Self, ConfigError> {
         if self.policy == Policy::Replicate {
             self.code = self.copies();
@@ -40,24 +41,26 @@ impl EpochConfig {
         Ok(self)
     }
 
-    /// The quorums that follow from policy, code and N.
+    /// Returns the quorum sizes for the policy, the code and N.
     pub fn quorums(&self) -> Quorums {
         Quorums::of(self.policy, self.code, u32::from(self.nodes))
     }
 
-    /// True for a wide code: k exceeds F + 1 under `craft` or `hybrid`. Older programs cannot read
-    /// such an epoch.
+    /// Returns true if the code is wide, meaning that k exceeds F + 1 under `craft` or `hybrid`.
+    /// Older versions cannot read such an epoch.
     pub fn is_wide(&self) -> bool {
         let largest = self.policy.largest_k(self.nodes.into());
         largest.is_some_and(|largest| u32::from(self.code.k()) > largest)
     }
 
-    /// The code that a change to `nodes` members takes by default. A wide code grows by data shards
-    /// and shrinks by parity shards, so that every prepare quorum can still rebuild older values. The
-    /// code of another number of nodes keeps a parity shard, unless there is only one node.
+    /// Returns the default code after a membership change to `nodes` members.
+    ///
+    /// A wide code gains data shards when the cluster grows and loses parity shards when it
+    /// shrinks, so that every prepare quorum can still reconstruct older values. If the cluster
+    /// size changes, the new code has at least one parity shard, unless only one node remains.
     ///
     /// # Errors
-    /// [`ConfigError`] if there is no such code.
+    /// [`ConfigError`] if no such code exists.
     pub fn code_for(&self, nodes: u8) -> Result<Code, ConfigError> {
         if nodes == self.code.n() {
             return Ok(self.code);
@@ -71,12 +74,13 @@ impl EpochConfig {
             .map_err(|error| ConfigError::Value { key: "code", problem: error.to_string() })
     }
 
-    /// The code of full copies, for replicated values and for values without a payload.
+    /// Returns the code for full replication, (1, N - 1). It is used for replicated values and for
+    /// values without a payload.
     pub fn copies(&self) -> Code {
         Code::new(1, self.nodes.saturating_sub(1)).expect("1 to NODES_MAX nodes")
     }
 
-    /// Appends its encoding to `to`.
+    /// Appends the encoded epoch to `to`.
     pub fn write(&self, to: &mut Writer) {
         to.u64(self.epoch.0);
         to.u8(self.nodes);
@@ -87,7 +91,7 @@ impl EpochConfig {
         to.u32(self.hybrid_bytes);
     }
 
-    /// Reads what [`Self::write`] wrote.
+    /// Decodes the output of [`Self::write`].
     pub fn read(from: &mut Reader) -> Result<Self, DecodeError> {
         let epoch = Epoch(from.counter("epoch")?);
         let nodes = from.u8("nodes")?;

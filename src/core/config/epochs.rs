@@ -12,13 +12,14 @@ use std::collections::{BTreeMap, BTreeSet};
 use std::net::SocketAddr;
 use std::sync::Arc;
 
-/// All that a node knows of configurations. It needs this beside its log, and every snapshot holds
-/// it.
+/// The configuration history known to a node. It supplements the log and is included in every
+/// snapshot.
 #[derive(Clone, Debug, PartialEq, Eq)]
 pub struct Epochs {
-    /// The configuration in force after the last applied slot.
+    /// The configuration in effect after the last applied slot.
     pub current: Configuration,
-    /// The slot that started it; zero for the cluster file's.
+    /// The slot at which the current configuration took effect, or zero for the configuration of
+    /// the cluster file.
     pub since: Slot,
     /// The name of the policy in force, if the cluster has used a policy that is not its family's own.
     /// [`Self::write`] omits it.
@@ -31,7 +32,7 @@ pub struct Epochs {
 }
 
 impl Epochs {
-    /// The state before the first change.
+    /// Creates a history that contains only the initial configuration.
     pub fn new(first: Configuration) -> Self {
         let lists = [(first.rules.epoch, Arc::clone(&first.members))].into();
         Self {
@@ -70,8 +71,8 @@ impl Epochs {
         }
     }
 
-    /// Enters the configuration applied at `slot`. Returns false and changes nothing if it is not
-    /// newer.
+    /// Makes `next`, which was applied at `slot`, the current configuration. Returns false and
+    /// changes nothing if `next` is not newer than the current configuration.
     pub fn enter(&mut self, slot: Slot, next: Configuration) -> bool {
         if next.rules.epoch <= self.current.rules.epoch {
             return false;
@@ -87,13 +88,14 @@ impl Epochs {
         true
     }
 
-    /// Records that a value of `epoch` with a payload in `code` was applied.
+    /// Records that a value of `epoch` whose payload is encoded with `code` has been applied.
     pub fn note(&mut self, epoch: Epoch, code: Code) {
         let list = self.lists.range(..=epoch).next_back().map_or(epoch, |(first, _)| *first);
         self.shapes.insert((list, code));
     }
 
-    /// Codes of the values with a payload, by the first epoch of their member list.
+    /// Returns the codes that have been used for payloads, each with the first epoch of the member
+    /// list under which it was used.
     pub fn shapes(&self) -> impl Iterator<Item = (Epoch, Code)> {
         self.shapes.iter().copied()
     }
@@ -115,13 +117,15 @@ impl Epochs {
             .map_or_else(|| rules.code_for(nodes), |after| Ok(after.code))
     }
 
-    /// The home of `id` for values of `epoch`: its place in that epoch's list, or the first place
-    /// it ever had if it was not in the list. It never changes, so stored shards stay valid.
+    /// Returns the index of the home shard of node `id` for values of `epoch`.
+    ///
+    /// This is the node's position in that epoch's member list or, if it was not a member then, the
+    /// first position that it ever held. The result never changes, so stored shards remain valid.
     pub fn home(&self, epoch: Epoch, id: u8) -> u8 {
         self.known_home(epoch, id).unwrap_or(id)
     }
 
-    /// Like [`Self::home`], but `None` if no known list contains `id`.
+    /// Returns the same index as [`Self::home`], or `None` if no known member list contains `id`.
     pub fn known_home(&self, epoch: Epoch, id: u8) -> Option<u8> {
         let of_epoch = self.lists.range(..=epoch).next_back();
         of_epoch.and_then(|(_, list)| place_in(list, id)).or_else(|| self.first_place(id))
@@ -156,25 +160,26 @@ impl Epochs {
         before.get(usize::from(self.first_place(id)?)).map(|seat| seat.id.0)
     }
 
-    /// The first place that `id` ever had, or the future place of a newcomer.
+    /// Returns the first position that node `id` held in a member list, or its future position if
+    /// it is a learner.
     pub fn first_place(&self, id: u8) -> Option<u8> {
         let of_list = self.lists.values().find_map(|list| place_in(list, id));
         of_list.or_else(|| self.current.place(id))
     }
 
-    /// True if the cluster file named `id` as a member.
+    /// Returns true if node `id` is one of the initial members listed in the cluster file.
     pub fn is_founder(&self, id: u8) -> bool {
         let first = self.lists.values().next();
         first.is_some_and(|list| list.iter().any(|seat| seat.id.0 == id))
     }
 
-    /// The last known address of `id`.
+    /// Returns the last known address of node `id`.
     pub fn address(&self, id: u8) -> Option<SocketAddr> {
         let mut known = self.current.seats().chain(self.lists.values().flat_map(|l| l.iter()));
         known.find(|seat| seat.id.0 == id).map(|seat| seat.address)
     }
 
-    /// Appends its encoding to `to`.
+    /// Appends the encoded history to `to`.
     pub fn write(&self, to: &mut Writer) {
         self.current.write(to);
         to.u64(self.since.0);
@@ -194,7 +199,7 @@ impl Epochs {
         }
     }
 
-    /// Reads what [`Self::write`] wrote.
+    /// Decodes the output of [`Self::write`].
     pub fn read(from: &mut Reader) -> Result<Self, DecodeError> {
         let current = Configuration::read(from)?;
         let since = Slot(from.counter("since")?);

@@ -3,7 +3,7 @@
 use crate::types::NODES_MAX;
 use thiserror::Error;
 
-/// Why a cluster configuration is refused.
+/// An error in a cluster configuration.
 #[derive(Clone, Debug, Error, PartialEq, Eq)]
 #[expect(missing_docs, reason = "the messages describe the variants and their fields")]
 pub enum ConfigError {
@@ -26,7 +26,7 @@ pub enum ConfigError {
     CodeSize { code: String, n: u8, nodes: usize },
     #[error("unsafe configuration: {inequality}; {advice}")]
     Unsafe { inequality: String, advice: String },
-    /// The text may come from a cluster file or an option.
+    /// An unknown policy name, from a cluster file or a command-line option.
     #[error("policy: '{text}' is not one of {names}")]
     Policy { text: String, names: String },
     #[error("cluster file: {key}: {problem}")]

@@ -8,19 +8,19 @@ use thiserror::Error;
 #[derive(Clone, PartialEq, Eq)]
 pub struct Key([u8; 32]);
 
-/// The keys that a process has. Nodes have all of them.
+/// The pre-shared keys that a process holds. Nodes hold all keys of the cluster.
 #[derive(Clone, Debug, PartialEq, Eq)]
 pub struct Keys {
-    /// Shared by the nodes: its holder can speak as a member.
+    /// The key shared by the nodes. Its holder can act as a cluster member.
     pub members: Option<Key>,
-    /// Shared by nodes and operators: its holder can change the cluster. Without it, the clients'
-    /// key allows that, too.
+    /// The key shared by nodes and operators. Its holder can reconfigure the cluster. If this key
+    /// is absent, the client key also permits reconfiguration.
     pub operators: Option<Key>,
-    /// Shared by nodes and clients: its holder can send requests.
+    /// The key shared by nodes and clients. Its holder can send requests.
     pub clients: Key,
 }
 
-/// An invalid key or key file. Errors end up in logs, so they repeat nothing of the text.
+/// An invalid key or key file. Error messages may be logged, so they never quote the input.
 #[derive(Clone, Copy, Debug, Error, PartialEq, Eq)]
 #[expect(missing_docs, reason = "the messages describe the variants and their fields")]
 pub enum KeyError {
@@ -48,15 +48,15 @@ struct RawKeys {
 }
 
 impl Key {
-    /// A key of these bytes, which must be unpredictable.
+    /// Creates a key from `bytes`, which must be unpredictable.
     pub const fn new(bytes: [u8; 32]) -> Self {
         Self(bytes)
     }
 
-    /// Parses 64 hexadecimal digits. `name` is the key's name for the error message.
+    /// Parses a key of 64 hexadecimal digits. `name` identifies the key in the error message.
     ///
     /// # Errors
-    /// [`KeyError::Digits`] for any other text.
+    /// [`KeyError::Digits`] if `text` is not 64 hexadecimal digits.
     pub fn from_hex(name: &'static str, text: &str) -> Result<Self, KeyError> {
         Self::parse(text).ok_or(KeyError::Digits { name })
     }
@@ -75,44 +75,44 @@ impl Key {
         Some(Self(bytes))
     }
 
-    /// The key as 64 hexadecimal digits.
+    /// Returns the key as 64 hexadecimal digits.
     pub fn to_hex(&self) -> String {
         self.0.iter().map(|byte| format!("{byte:02x}")).collect()
     }
 
-    /// The raw bytes of the key.
+    /// Returns the raw bytes of the key.
     pub const fn bytes(&self) -> &[u8; 32] {
         &self.0
     }
 }
 
 impl fmt::Debug for Key {
-    /// Hides the key, because debug output ends up in logs.
+    /// Redacts the key, because debug output may be logged.
     fn fmt(&self, f: &mut fmt::Formatter<'_>) -> fmt::Result {
         f.write_str("Key(..)")
     }
 }
 
 impl Keys {
-    /// The keys of a new cluster, in which every client is an operator. Both arguments must be
-    /// random.
+    /// Creates the keys of a new cluster in which every client has operator rights. Both arguments
+    /// must be random.
     pub const fn new(members: [u8; 32], clients: [u8; 32]) -> Self {
         Self { members: Some(Key::new(members)), operators: None, clients: Key::new(clients) }
     }
 
-    /// The same keys and one for operators alone, which must be random.
+    /// Adds a separate operator key, which must be random.
     #[must_use]
     pub const fn with_operators(mut self, operators: [u8; 32]) -> Self {
         self.operators = Some(Key::new(operators));
         self
     }
 
-    /// The keys that a client needs.
+    /// Returns the keys that a client needs.
     pub fn for_clients(&self) -> Self {
         Self { members: None, operators: None, clients: self.clients.clone() }
     }
 
-    /// The keys that an operator needs.
+    /// Returns the keys that an operator needs.
     pub fn for_operators(&self) -> Self {
         Self { members: None, ..self.clone() }
     }
@@ -120,7 +120,7 @@ impl Keys {
     /// Parses a key file.
     ///
     /// # Errors
-    /// [`KeyError`], which says what is wrong but repeats no key.
+    /// [`KeyError`], which describes the problem without quoting any key.
     pub fn from_toml(text: &str) -> Result<Self, KeyError> {
         let raw: RawKeys = toml::from_str(text).map_err(|_| KeyError::Shape)?;
         let members = raw.members.map(|text| Key::from_hex("members", &text)).transpose()?;
@@ -134,7 +134,7 @@ impl Keys {
         Ok(Self { members, operators, clients })
     }
 
-    /// The text of the key file.
+    /// Serialises the keys as a key file.
     pub fn to_toml(&self) -> String {
         let members = self.members.as_ref().map(Key::to_hex);
         let operators = self.operators.as_ref().map(Key::to_hex);

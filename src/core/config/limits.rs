@@ -4,63 +4,74 @@ use super::ConfigError;
 use crate::time::Duration;
 use serde::{Deserialize, Serialize};
 
-/// Upper bounds. Every queue, window, batch and cache of a node has one here.
+/// The resource limits of a node: the `[limits]` table of the cluster file.
+///
+/// They bound every queue, window, batch and cache of the node.
 #[derive(Clone, Debug, PartialEq, Eq, Serialize, Deserialize)]
 #[serde(deny_unknown_fields, default)]
 #[cfg_attr(feature = "schema", derive(schemars::JsonSchema))]
 pub struct Limits {
-    /// Longest key in bytes.
+    /// Maximum key size in bytes.
     pub key_bytes: usize,
-    /// Longest value in bytes.
+    /// Maximum value size in bytes.
     pub value_bytes: usize,
-    /// Sessions kept; the one idle longest is evicted first.
+    /// Maximum number of client sessions. When the limit is reached, the least recently used
+    /// session is evicted.
     pub sessions: usize,
-    /// Results kept per session.
+    /// Number of results retained per session, so that a retried request is answered without being
+    /// executed twice.
     pub session_window: usize,
-    /// Slots proposed and not yet chosen. Long paths raise it with `in_flight_bytes`, up to a quarter
-    /// of `accept_ahead_slots`.
+    /// Maximum number of log slots that are proposed but not yet chosen. On high-latency paths, the
+    /// limit grows in proportion to the limit on bytes in flight, up to a quarter of
+    /// `accept_ahead_slots`.
     pub in_flight_slots: usize,
-    /// A node accepts values at most this far above its last applied slot, which bounds its
-    /// promises.
+    /// Maximum number of slots beyond its last applied slot in which a node accepts values. This
+    /// bounds the size of the promise that the node sends during an election.
     pub accept_ahead_slots: u64,
-    /// Payload bytes proposed and not yet chosen (one value may exceed it alone). Long paths raise it
-    /// up to `transport.max_in_flight_bytes`. Gathers have about the same bounds.
+    /// Maximum payload bytes that are proposed but not yet chosen. A single value may exceed the
+    /// limit. On high-latency paths, the limit grows up to `transport.max_in_flight_bytes`. A
+    /// similar limit applies to the values that a node is fetching from its peers.
     pub in_flight_bytes: usize,
-    /// Writes that wait for a free slot, and reads that wait to be answered; beyond that, clients
-    /// are told `busy`.
+    /// Maximum number of queued writes and, separately, of pending reads. Further requests are
+    /// refused with `busy`.
     pub waiting_requests: usize,
-    /// Total size of the waiting requests.
+    /// Maximum total size of the values of queued writes.
     pub waiting_bytes: usize,
-    /// Total size of the keys and values that reads wait for (one read may exceed it alone).
+    /// Maximum total size of the keys and values of pending reads. A single read may exceed the
+    /// limit.
     pub reading_bytes: usize,
-    /// Size of the cache of recent, decoded values.
+    /// Size of the cache of recently decoded values.
     pub cache_bytes: usize,
-    /// Values gathered from peers at the same time for reads and repairs. Catching up may gather as
-    /// many again.
+    /// Maximum number of values whose shards a node fetches from its peers concurrently for reads
+    /// and repairs. A lagging node may fetch the same number in addition to catch up.
     pub gathers: usize,
-    /// Most rows that one scan returns.
+    /// Maximum number of rows that a scan returns.
     pub scan_rows: u32,
-    /// Shard bytes in one page of a promise, or in one reply to a fetch.
+    /// Maximum shard bytes in one message between nodes, such as a page of a promise or a reply to
+    /// a fetch. A single value may exceed the limit.
     pub page_bytes: usize,
-    /// Bytes of values that a candidate keeps of one node's promise. It cannot be elected with
-    /// larger ones, so after several failed campaigns it keeps all.
+    /// Maximum bytes of values that a candidate retains from one node's promise during an election.
+    /// Larger promises would prevent its election, so the candidate ignores the limit after several
+    /// failed attempts.
     pub promise_bytes: usize,
-    /// Slots between index snapshots, or half the number of keys if that is more. Snapshots make
-    /// restarts fast.
+    /// Number of slots between index snapshots, which shorten restarts. The interval is raised to
+    /// half the number of keys if that is larger.
     pub snapshot_slots: u64,
-    /// An index snapshot begins when the superseded bytes in the log reach a sixteenth of this, or
-    /// of the live values if they are more. The log can then free their space.
+    /// Threshold for reclaiming the space of overwritten and deleted values. A node takes an index
+    /// snapshot, after which the log can free that space, when such values reach 1/16 of this
+    /// setting or of the live data, whichever is larger.
     pub garbage_bytes: u64,
-    /// Slots kept before the latest index snapshot while a member lacks them, so that it can catch
-    /// up slot by slot. Fewer are kept if their superseded values exceed both `garbage_bytes`
-    /// and the size of the live values.
+    /// Maximum number of slots retained before the latest index snapshot so that a lagging member
+    /// can catch up from the log. Fewer are retained if their overwritten and deleted values exceed
+    /// both `garbage_bytes` and the size of the live data.
     pub kept_slots: u64,
-    /// Size of the index from which a node warns that peers need twice the memory to take it over.
+    /// Index size at which a node logs a warning. A peer needs about twice the index size in memory
+    /// to load a snapshot of the index.
     pub index_bytes: usize,
-    /// Shard bytes read per second while lost shards are restored after an index snapshot from a
-    /// peer, or surplus shards are dropped.
+    /// Maximum rate at which a node reads shards to restore missing shards (for example, after
+    /// installing a peer's index snapshot) or to drop surplus shards.
     pub repair_bytes_per_second: u64,
-    /// Shard bytes that the scrub reads and verifies per second; 0 turns it off.
+    /// Rate at which the background scrub reads and verifies stored shards. 0 disables scrubbing.
     pub scrub_bytes_per_second: u64,
 }
 
@@ -93,17 +104,22 @@ impl Default for Limits {
 }
 
 impl Limits {
-    /// Most shard bytes in a message between nodes: a page of several values, or one value.
+    /// Returns the maximum shard bytes in a message between nodes, which carries either a page of
+    /// several values or a single value.
     pub fn message_bytes(&self) -> usize {
         self.page_bytes.max(self.value_bytes)
     }
 
-    /// The longest message that the transport must carry: shards with a key and a header.
+    /// Returns the size in bytes of the largest message that the transport must carry, including
+    /// the shards, the key and the header.
     pub fn longest_message(&self) -> usize {
         self.message_bytes().saturating_add(self.key_bytes).saturating_add(OVERHEAD_BYTES)
     }
 
-    /// Checks that a node can work with these limits.
+    /// Validates the limits.
+    ///
+    /// # Errors
+    /// [`ConfigError::Value`] if a limit is out of range or inconsistent with another limit.
     pub fn check(&self) -> Result<(), ConfigError> {
         let positive = [
             ("limits.key_bytes", self.key_bytes),
@@ -154,26 +170,27 @@ impl Limits {
     }
 }
 
-/// Intervals and timeouts, in milliseconds.
+/// The intervals and timeouts of a node: the `[timing]` table of the cluster file.
 #[derive(Clone, Debug, PartialEq, Serialize, Deserialize)]
 #[serde(deny_unknown_fields, default)]
 #[cfg_attr(feature = "schema", derive(schemars::JsonSchema))]
 pub struct Timing {
-    /// Interval between a leader's heartbeats.
+    /// Interval between the leader's heartbeats.
     pub heartbeat_ms: u64,
-    /// Longest delay of a commit. If no other message carries it to the followers by then, it is
-    /// sent alone: reads at followers wait for it.
+    /// Maximum time for which the leader waits to piggyback a commit notification on another
+    /// message before sending it separately. Reads at followers wait for this notification.
     pub commit_ms: u64,
-    /// Shortest election timeout; the longest is twice as long.
+    /// Minimum election timeout. A follower that does not hear from the leader starts an election
+    /// after a random time between one and two times this value.
     pub election_ms: u64,
-    /// An unanswered fetch goes to all nodes after this time, and an Accept is sent again after
-    /// eight times as long. Both waits double each time.
+    /// Base retry interval between nodes. An unanswered request for shards is repeated after one
+    /// interval, and an unacknowledged Accept after eight. Both delays double with each retry.
     pub resend_ms: u64,
-    /// Duration of the lease that a node grants by answering a heartbeat. It refuses other
-    /// candidates meanwhile. 0 turns leases off.
+    /// Duration of the read lease that a node grants to the leader by answering a heartbeat. The
+    /// node votes for no other candidate until the lease expires. 0 disables leases.
     pub lease_ms: u64,
-    /// Largest relative difference in speed between two clocks of the cluster, as a fraction. A
-    /// leader shortens its lease by as much.
+    /// Maximum relative difference between the clock rates of any two nodes (0.01 is 1 %). The
+    /// leader shortens its lease by this fraction.
     pub clock_drift: f64,
 }
 
@@ -191,40 +208,41 @@ impl Default for Timing {
 }
 
 impl Timing {
-    /// Longest delay of a commit message.
+    /// Returns the maximum delay of a commit notification.
     pub const fn commit(&self) -> Duration {
         Duration::from_millis(self.commit_ms)
     }
 
-    /// Interval between a leader's heartbeats.
+    /// Returns the interval between the leader's heartbeats.
     pub const fn heartbeat(&self) -> Duration {
         Duration::from_millis(self.heartbeat_ms)
     }
 
-    /// Shortest election timeout.
+    /// Returns the minimum election timeout.
     pub const fn election(&self) -> Duration {
         Duration::from_millis(self.election_ms)
     }
 
-    /// Wait before an unanswered message is sent again.
+    /// Returns the base retry interval for unanswered messages.
     pub const fn resend(&self) -> Duration {
         Duration::from_millis(self.resend_ms)
     }
 
-    /// How long a granted lease binds a node.
+    /// Returns the duration of a lease at the node that grants it.
     pub const fn lease(&self) -> Duration {
         Duration::from_millis(self.lease_ms)
     }
 
-    /// The part of a lease that the leader may use, given the clock drift.
+    /// Returns the duration for which the leader may rely on a lease, allowing for clock drift.
     pub fn usable_lease(&self) -> Duration {
         self.lease().mul_f64((1.0 - self.clock_drift).clamp(0.0, 1.0))
     }
 
-    /// Checks that the times fit each other.
+    /// Validates the settings.
     ///
     /// # Errors
-    /// [`ConfigError::Value`] when heartbeats are too rare for the election timeout.
+    /// [`ConfigError::Value`] if a setting is out of range or inconsistent with another, for
+    /// example if the election timeout is shorter than three heartbeat intervals.
     pub fn check(&self) -> Result<(), ConfigError> {
         if self.heartbeat_ms == 0 || self.resend_ms == 0 {
             let problem = "heartbeat_ms and resend_ms must be above 0".to_owned();

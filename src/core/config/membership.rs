@@ -13,58 +13,60 @@ use crate::types::{
 use std::net::{IpAddr, SocketAddr};
 use std::sync::Arc;
 
-/// A node as a configuration names it.
+/// A node's entry in a configuration.
 #[derive(Clone, Copy, Debug, PartialEq, Eq)]
 pub struct Seat {
-    /// Unique number of the node, never reused.
+    /// The unique id of the node, which is never reused.
     pub id: NodeId,
-    /// Address on which it listens.
+    /// The address on which the node listens.
     pub address: SocketAddr,
-    /// Identity of its data directory (rule 12); 0 if the log does not name it.
+    /// The identity of the node's data directory (rule 12), or 0 if the log does not record it.
     pub incarnation: u64,
 }
 
-/// A change of members under way. The newcomer learns the values but has no vote yet.
+/// A membership change in progress. A joining node is a learner: it receives values but cannot vote
+/// yet.
 #[derive(Clone, Copy, Debug, PartialEq, Eq)]
 pub struct Change {
-    /// The newcomer, if one joins.
+    /// The node that joins, if any.
     pub joins: Option<Seat>,
-    /// The member that leaves, if one does. A newcomer takes its place.
+    /// The member that leaves, if any. A joining node takes over its position in the member list.
     pub leaves: Option<NodeId>,
-    /// The code of the epoch after the change.
+    /// The erasure code that applies after the change.
     pub code: Code,
 }
 
-/// The configuration that one log entry fixes for the slots after it.
+/// The configuration that one log entry establishes for all subsequent slots.
 #[derive(Clone, Debug, PartialEq, Eq)]
 pub struct Configuration {
-    /// Epoch number, policy, code and N.
+    /// The epoch number, policy, code and cluster size.
     pub rules: EpochConfig,
-    /// The members. The place of a member in this list is its home shard.
+    /// The members. A member's position in this list is the index of its home shard.
     pub members: Arc<[Seat]>,
-    /// The change of members under way.
+    /// The membership change in progress, if any.
     pub change: Option<Change>,
-    /// Ids that left, or whose change was cancelled. They are refused for ever.
+    /// The ids of nodes that have left or whose addition was cancelled. These ids can never be used
+    /// again.
     pub retired: NodeSet,
 }
 
-/// Why a change of members is refused.
+/// The reason why a membership change is refused.
 #[derive(Clone, Debug, PartialEq, Eq)]
 pub enum ChangeError {
-    /// Another change is under way.
+    /// Another membership change is in progress.
     UnderWay,
     /// The id belongs or belonged to a member, or is not below [`NODES_MAX`].
     IdUsed,
-    /// The address belongs to a member that stays.
+    /// The address belongs to a member that remains in the cluster.
     AddressUsed,
-    /// The node that should leave is not a member.
+    /// The node to be removed is not a member.
     NotMember,
-    /// Policy, code and N would be unsafe after the change.
+    /// The combination of policy, code and cluster size would be unsafe after the change.
     Unsafe(ConfigError),
 }
 
 impl Configuration {
-    /// The first configuration, which the cluster file defines.
+    /// Returns the initial configuration, which the cluster file defines.
     pub fn first(cluster: &ClusterConfig) -> Self {
         let seats = cluster.members.iter().map(|member| Seat {
             id: member.id,
@@ -75,7 +77,7 @@ impl Configuration {
         Self { rules, members, change: None, retired: NodeSet::EMPTY }
     }
 
-    /// `rules` for the nodes 0, 1, …, N - 1, with placeholder addresses.
+    /// Creates a configuration with `rules` for the nodes 0 to N - 1, using placeholder addresses.
     pub fn of_ranks(rules: EpochConfig) -> Self {
         let seat = |rank: u8| Seat {
             id: NodeId(rank),
@@ -86,32 +88,33 @@ impl Configuration {
         Self { rules, members, change: None, retired: NodeSet::EMPTY }
     }
 
-    /// The ids of the members.
+    /// Returns the ids of the members.
     pub fn ids(&self) -> NodeSet {
         self.members.iter().map(|seat| seat.id.0).collect()
     }
 
-    /// The members and the newcomer.
+    /// Returns the members, followed by the learner if there is one.
     pub fn seats(&self) -> impl Iterator<Item = &Seat> {
         self.members.iter().chain(self.newcomer())
     }
 
-    /// The newcomer of the change under way.
+    /// Returns the learner of the membership change in progress, if any.
     pub fn newcomer(&self) -> Option<&Seat> {
         self.change.as_ref().and_then(|change| change.joins.as_ref())
     }
 
-    /// True if the node is a member and so has a vote.
+    /// Returns true if the node is a voting member.
     pub fn is_member(&self, id: u8) -> bool {
         self.members.iter().any(|seat| seat.id.0 == id)
     }
 
-    /// True if the id was a member, or was to become one, and is now refused for ever.
+    /// Returns true if the node has left or its addition was cancelled, so that its id can never be
+    /// used again.
     pub fn is_retired(&self, id: u8) -> bool {
         self.retired.contains(id)
     }
 
-    /// The place of a member, or the future place of the newcomer.
+    /// Returns the position of a member in the member list, or the future position of the learner.
     pub fn place(&self, id: u8) -> Option<u8> {
         let position_of = |id: u8| self.members.iter().position(|seat| seat.id.0 == id);
         let place = position_of(id).or_else(|| {
@@ -121,12 +124,13 @@ impl Configuration {
         u8::try_from(place).ok()
     }
 
-    /// The same members under another policy or code, as the next epoch.
+    /// Returns the configuration of the next epoch, with the same members and the policy and code
+    /// of `wanted`.
     pub fn with_rules(&self, wanted: EpochConfig) -> Self {
         Self { rules: EpochConfig { epoch: self.next_epoch(), ..wanted }, ..self.clone() }
     }
 
-    /// The next configuration, in which `change` is under way.
+    /// Returns the configuration of the next epoch, in which `change` is in progress.
     pub fn with_change(&self, change: Change) -> Result<Self, ChangeError> {
         if self.change.is_some() {
             return Err(ChangeError::UnderWay);
@@ -151,8 +155,8 @@ impl Configuration {
         Ok(begun)
     }
 
-    /// The configuration after the change under way. `incarnation` is the newcomer's data
-    /// directory.
+    /// Returns the configuration that results from completing the membership change in progress.
+    /// `incarnation` identifies the learner's data directory.
     pub fn changed(&self, incarnation: u64) -> Self {
         let Some(change) = self.change else { return self.clone() };
         let mut members = self.members.to_vec();
@@ -177,8 +181,7 @@ impl Configuration {
         Self { rules, members: members.into(), change: None, retired }
     }
 
-    /// The same configuration, with the data directories that `known` supplies for members that
-    /// have none in it.
+    /// Fills in the incarnation from `known` for each member that has none recorded.
     #[must_use]
     pub fn naming(self, known: impl Fn(NodeId) -> Option<u64>) -> Self {
         let name = |seat: &Seat| match seat.incarnation {
@@ -188,8 +191,8 @@ impl Configuration {
         Self { members: self.members.iter().map(name).collect(), ..self }
     }
 
-    /// The configuration after the change under way is cancelled. The newcomer's id cannot be used
-    /// again.
+    /// Returns the configuration that results from cancelling the membership change in progress.
+    /// The learner's id cannot be used again.
     pub fn cancelled(&self) -> Self {
         let mut retired = self.retired;
         if let Some(newcomer) = self.newcomer() {
@@ -203,7 +206,7 @@ impl Configuration {
         Epoch(self.rules.epoch.0 + 1)
     }
 
-    /// The configuration as the header of a value.
+    /// Encodes the configuration as a value header.
     pub fn encode(&self) -> Bytes {
         self.encode_with(None)
     }
@@ -217,10 +220,10 @@ impl Configuration {
         to.into_bytes()
     }
 
-    /// Parses the header of a value.
+    /// Decodes a configuration from a value header.
     ///
     /// # Errors
-    /// [`DecodeError`] for anything but the encoding of a valid configuration.
+    /// [`DecodeError`] if `header` does not encode a valid configuration.
     pub fn decode(header: Bytes) -> Result<Self, DecodeError> {
         Self::decode_with(header).map(|(configuration, _)| configuration)
     }
@@ -238,7 +241,7 @@ impl Configuration {
         Ok((configuration, policy_name))
     }
 
-    /// Appends its encoding to `to`.
+    /// Appends the encoded configuration to `to`.
     pub fn write(&self, to: &mut Writer) {
         self.rules.write(to);
         for seat in self.members.iter() {
@@ -257,7 +260,7 @@ impl Configuration {
         }
     }
 
-    /// Reads what [`Self::write`] wrote.
+    /// Decodes the output of [`Self::write`].
     pub fn read(from: &mut Reader) -> Result<Self, DecodeError> {
         let rules = EpochConfig::read(from)?;
         let members = read_seats(from, rules.nodes)?;

@@ -1,9 +1,9 @@
-//! The cluster's configuration: nodes, code, policy, limits and times.
+//! The cluster configuration: nodes, erasure code, policy, limits and timing.
 //!
-//! The cluster file is parsed once into a [`ClusterConfig`], which is always safe. Duplicate ids or
-//! addresses, a code that does not fit N, a failing quorum inequality and unknown keys are refused,
-//! with a text that says what to change. This module knows the arithmetic of quorums, but no
-//! protocol.
+//! The cluster file is parsed once into a validated [`ClusterConfig`]. Validation rejects duplicate
+//! ids or addresses, a code that does not match the number of nodes, a violated quorum inequality
+//! and unknown settings. Each error message explains what to change. This module computes quorum
+//! sizes but contains no protocol logic.
 
 mod agreed;
 mod cluster;

@@ -10,36 +10,41 @@ use serde::{Deserialize, Serialize};
 use std::fmt;
 use std::str::FromStr;
 
-/// A family of policies, which fixes the quorums, and the policy of the same name. Logs and messages
-/// hold its number. [`NamedPolicy`](super::NamedPolicy) has all policies.
+/// A policy family, which determines the quorum sizes.
+///
+/// Each variant also stands for the policy of the same name. Logs and messages store the family as
+/// a number. [`NamedPolicy`](super::NamedPolicy) covers all policies.
 #[derive(Clone, Copy, Debug, PartialEq, Eq, PartialOrd, Ord, Hash, Serialize, Deserialize)]
 #[serde(rename_all = "kebab-case")]
 pub enum Policy {
-    /// Full copies and majority quorums.
+    /// Full replication with majority quorums.
     Replicate,
-    /// One shard per node and a larger prepare quorum; tolerates floor((N-k)/2) failures.
+    /// RS-Paxos: one shard per node and an enlarged prepare quorum. It tolerates floor((N-k)/2)
+    /// failures.
     RsPaxos,
-    /// One shard per node, and full copies when too few nodes are alive. The prepare quorum is a
-    /// majority, or k nodes if that is more.
+    /// CRaft: one shard per node, with a fallback to full replication when too few nodes are
+    /// available. The prepare quorum is a majority or k nodes, whichever is larger.
     Craft,
-    /// k = F + 1, a majority prepare quorum, and c consecutive shards per node. c is set for each
-    /// value from its size and the measured links, and grows when nodes fail.
+    /// Crossword: c consecutive shards per node, with k = F + 1 and a majority prepare quorum. The
+    /// leader chooses c for each value from its size and from network measurements, and increases c
+    /// when nodes fail.
     Crossword,
-    /// Full copies of values below a size. Of larger ones each node is sent one shard, and more
-    /// while nodes are slow or missing. The prepare quorum is that of `craft`.
+    /// Full replication for values below a size threshold, and one shard per node for larger
+    /// values. Nodes receive additional shards while other nodes are slow or down. The prepare
+    /// quorum is the same as for `craft`.
     Hybrid,
 }
 
 impl Policy {
-    /// The policy of new clusters. It waits for no slow node, and saves links and disks where
-    /// values are large.
+    /// The default policy for new clusters. It does not wait for slow nodes, and it saves bandwidth
+    /// and storage for large values.
     pub const DEFAULT: Self = Self::Hybrid;
 
-    /// All families.
+    /// All policy families.
     pub const ALL: [Self; 5] =
         [Self::Replicate, Self::RsPaxos, Self::Craft, Self::Crossword, Self::Hybrid];
 
-    /// Its name in files and on the command line.
+    /// Returns the name used in configuration files and on the command line.
     pub const fn name(self) -> &'static str {
         match self {
             Self::Replicate => "replicate",
@@ -50,7 +55,8 @@ impl Policy {
         }
     }
 
-    /// True if a node may be sent more than its home shard, so that fewer nodes suffice.
+    /// Returns true if a node may receive shards in addition to its home shard, so that a write
+    /// needs fewer nodes.
     pub const fn grows_assignments(self) -> bool {
         match self {
             Self::Craft | Self::Crossword | Self::Hybrid => true,
@@ -58,7 +64,7 @@ impl Policy {
         }
     }
 
-    /// True if the shards that each node is sent follow the measured delays of the nodes.
+    /// Returns true if the assignment of shards adapts to the measured latencies of the nodes.
     pub const fn is_adaptive(self) -> bool {
         match self {
             Self::Crossword | Self::Hybrid => true,
@@ -66,7 +72,7 @@ impl Policy {
         }
     }
 
-    /// The default k in a cluster of `nodes`.
+    /// Returns the default k for a cluster of `nodes` nodes.
     pub const fn default_k(self, nodes: u32) -> u32 {
         match self {
             Self::Replicate => 1,
@@ -74,9 +80,11 @@ impl Policy {
         }
     }
 
-    /// The largest k that [`default_code`] picks in a cluster of `nodes`; `None` if k is always
-    /// [`Self::default_k`]. `craft` and `hybrid` also take a larger k, which tolerates fewer
-    /// failures than a majority would.
+    /// Returns the largest k that [`default_code`] selects for a cluster of `nodes` nodes, or
+    /// `None` if k is always [`Self::default_k`].
+    ///
+    /// `craft` and `hybrid` also accept a larger k, but then tolerate fewer failures than majority
+    /// quorums do.
     pub const fn largest_k(self, nodes: u32) -> Option<u32> {
         match self {
             Self::Replicate | Self::Crossword => None,
@@ -86,8 +94,10 @@ impl Policy {
     }
 }
 
-/// The default code for a cluster of `nodes`. It keeps `k` up to [`Policy::largest_k`], so that old
-/// and new values need equally many nodes.
+/// Returns the default code for a cluster of `nodes` nodes.
+///
+/// The code retains `k` unless it exceeds [`Policy::largest_k`], so that old and new values need
+/// the same number of nodes.
 pub fn default_code(policy: Policy, k: u8, nodes: u8) -> Result<Code, ConfigError> {
     let count = u32::from(nodes);
     let largest = policy.largest_k(count);
@@ -109,16 +119,16 @@ pub struct Quorums {
     pub nodes: u32,
     /// The prepare quorum, Q1.
     pub prepare: u32,
-    /// Acknowledgements that choose a value when each node holds one shard.
+    /// Number of acknowledgements needed to choose a value when each node holds one shard.
     pub accept: u32,
-    /// Nodes that must be alive for progress, in the policy's best fallback.
+    /// Minimum number of live nodes needed for progress, given the policy's fallback.
     pub working: u32,
-    /// Number of failures tolerated.
+    /// Number of node failures tolerated.
     pub tolerated: u32,
 }
 
 impl Quorums {
-    /// The quorums of `policy` with `code` in a cluster of `nodes`.
+    /// Computes the quorum sizes for `policy` and `code` in a cluster of `nodes` nodes.
     pub fn of(policy: Policy, code: Code, nodes: u32) -> Self {
         let majority = nodes / 2 + 1;
         let k = u32::from(code.k());
@@ -134,9 +144,11 @@ impl Quorums {
         Self { nodes, prepare, accept, working, tolerated: nodes.saturating_sub(working) }
     }
 
-    /// Acknowledgements that choose a value of `k` when each node is sent `c` consecutive shards
-    /// from its home on. Any a nodes cover at least a + c - 1 shards, and N - Q1 of the nodes may
-    /// be lost.
+    /// Returns the number of acknowledgements needed to choose a value with `k` data shards when
+    /// each node receives `c` consecutive shards, starting at its home shard.
+    ///
+    /// Any set of `a` nodes holds at least `a + c - 1` distinct shards, and N - Q1 of the nodes
+    /// that acknowledged the value may fail.
     pub const fn acks_needed(&self, k: u32, c: u32) -> u32 {
         self.nodes - self.prepare + 1 + k.saturating_sub(c)
     }

@@ -7,21 +7,22 @@
 use super::ClusterConfig;
 use serde::{Deserialize, Serialize};
 
-/// The syncs that a node hands to its disk's thread.
+/// The disk syncs that a node performs on a background thread.
 #[derive(Clone, Copy, Debug, Default, PartialEq, Eq, Serialize, Deserialize)]
 #[serde(rename_all = "kebab-case")]
 #[cfg_attr(feature = "schema", derive(schemars::JsonSchema))]
 pub enum SyncThread {
-    /// `OwnCores` or `SharedCores`, whichever fits the machine.
+    /// Automatic choice between `OwnCores` and `SharedCores`, based on the number of cores and
+    /// nodes on the machine.
     #[default]
     Auto,
-    /// Those of `SharedCores`, and a leader's syncs of several values.
+    /// The same syncs as `SharedCores`, plus the leader's syncs that cover several values.
     OwnCores,
-    /// Large or long syncs, and those of several values on a slow disk.
+    /// Large or slow syncs, and syncs that cover several values on a slow disk.
     SharedCores,
     /// All syncs.
     Always,
-    /// None.
+    /// No syncs.
     Never,
 }
 
@@ -29,17 +30,18 @@ impl SyncThread {
     /// The key of the setting in the `[storage]` table.
     pub const KEY: &str = "sync_thread";
 
-    /// The setting in a cluster's file.
+    /// Reads the setting from a cluster configuration.
     ///
     /// # Errors
-    /// Describes an unknown value, and names the known ones.
+    /// A message that lists the valid values, if the setting has an unknown value.
     pub fn of(cluster: &ClusterConfig) -> Result<Self, String> {
         let value = cluster.tables.get("storage").and_then(|storage| storage.get(Self::KEY));
         let parsed = value.cloned().map_or(Ok(Self::Auto), toml::Value::try_into);
         parsed.map_err(|error| format!("{}: {}", Self::KEY, error.message()))
     }
 
-    /// The setting for one of `nodes` nodes of `cluster` on a machine with `cores`; never `Auto`.
+    /// Resolves `Auto` for a machine with `cores` cores that runs `nodes` nodes of `cluster`. Other
+    /// values are returned unchanged.
     #[must_use]
     pub fn fitted(self, cluster: &ClusterConfig, nodes: usize, cores: usize) -> Self {
         // Emulated links and disks stand for separate machines, and a link stalls while its node
@@ -55,7 +57,7 @@ impl SyncThread {
     }
 }
 
-/// The key of the `[storage]` table with emulated slow disks.
+/// The key in the `[storage]` table that configures emulated slow disks.
 pub const SLOW_SYNCS: &str = "slow_syncs";
 
 #[cfg(test)]

@@ -6,7 +6,7 @@ use crate::types::ReadMode;
 use serde::{Deserialize, Serialize};
 use thiserror::Error;
 
-/// Why a line is refused.
+/// An error in a line of a history file.
 #[derive(Clone, Debug, Error, PartialEq, Eq)]
 #[expect(missing_docs, reason = "the messages describe the variants and their fields")]
 pub enum LineError {
@@ -32,21 +32,21 @@ pub enum LineOp {
     Put,
     /// Removes a key.
     Delete,
-    /// Writes a key if its version is as expected.
+    /// Writes a key if it has the expected version (compare-and-set).
     Cas,
-    /// Reads rows in key order, from a key on. Checked only if the rows are recorded.
+    /// Reads rows in key order from a start key. A scan is checked only if its rows are recorded.
     Scan,
 }
 
-/// How an operation ended.
+/// The outcome of an operation.
 #[derive(Clone, Copy, Debug, PartialEq, Eq, Serialize, Deserialize)]
 #[serde(rename_all = "lowercase")]
 pub enum LineOutcome {
-    /// The store answered.
+    /// The operation succeeded.
     Ok,
     /// The operation had no effect.
     Fail,
-    /// No answer: the operation may have taken effect, or may yet do so.
+    /// No response arrived. The operation may have taken effect, or may still do so.
     Unknown,
 }
 
@@ -61,40 +61,41 @@ pub struct LineRow {
     pub value_digest: String,
 }
 
-/// One operation, as its client saw it.
+/// One line of a history file: an operation as observed by its client.
 #[derive(Clone, Debug, PartialEq, Eq, Serialize, Deserialize)]
 pub struct Line {
-    /// Number of the client. Each file has its own numbering.
+    /// The client id, which is local to the file.
     pub client: u64,
     /// The kind of operation.
     pub op: LineOp,
-    /// The key; for a scan, the first key it may return.
+    /// The key, or the start key of a scan.
     pub key: String,
     /// The rows that a scan returned, in key order.
     #[serde(default, skip_serializing_if = "Option::is_none")]
     pub rows: Option<Vec<LineRow>>,
-    /// Digest of the value written or read: equal for equal values, different for different ones.
-    /// Null if there is no value.
+    /// The digest of the value that was written or read, or null if there is no value. Two digests
+    /// must be equal exactly if their values are equal.
     #[serde(default)]
     pub value_digest: Option<String>,
-    /// For a read, the slot that wrote the value; for an acknowledged write, its own slot; for a
-    /// failed compare-and-set, the version that it met (0 for "absent").
+    /// The version. For a read, this is the slot that wrote the value. For an acknowledged write,
+    /// it is the write's own slot. For a failed compare-and-set, it is the key's actual version, or
+    /// 0 if the key was absent.
     #[serde(default)]
     pub version: Option<u64>,
-    /// The version that a compare-and-set expected; 0 for "absent".
+    /// The version that a compare-and-set expected, or 0 if it expected the key to be absent.
     #[serde(default, skip_serializing_if = "Option::is_none")]
     pub expected: Option<u64>,
-    /// The slot at which the answer was served.
+    /// The slot at which the request was served.
     #[serde(default, skip_serializing_if = "Option::is_none")]
     pub slot: Option<u64>,
-    /// The consistency that a read asked for.
+    /// The consistency level that a read requested.
     #[serde(default, skip_serializing_if = "is_default")]
     pub mode: ReadMode,
-    /// Time of the request.
+    /// The time of the request in nanoseconds.
     pub invoke_ns: u64,
-    /// Time of the answer; null without one.
+    /// The time of the response in nanoseconds, or null if no response arrived.
     pub return_ns: Option<u64>,
-    /// How the operation ended.
+    /// The outcome of the operation.
     pub outcome: LineOutcome,
 }
 

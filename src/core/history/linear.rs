@@ -13,15 +13,16 @@ use super::order::{Outcome, RecordedOperation, Request};
 use crate::time::Instant;
 use std::collections::{BTreeMap, BTreeSet};
 
-/// The result of a search.
+/// The result of a search for a linearization.
 #[derive(Clone, Debug, PartialEq, Eq)]
 #[expect(missing_docs, reason = "the names of the fields say what they are")]
 pub enum Search {
-    /// A linear order exists.
+    /// A linearization exists.
     Linearizable,
-    /// No linear order exists: after the longest one found, none of these operations can come next.
+    /// No linearization exists. None of the operations in `stuck` can extend the longest valid
+    /// prefix that was found.
     NotLinearizable { stuck: Vec<RecordedOperation> },
-    /// The search had too many concurrent operations, or took too many steps.
+    /// The search was abandoned because of too many concurrent operations or too many steps.
     GaveUp,
 }
 
@@ -77,13 +78,13 @@ struct Searcher<'a> {
     readers: BTreeMap<Option<u64>, Vec<usize>>,
 }
 
-/// Looks for an order of `operations`, all on one key that was absent before.
+/// Searches for a linearization of `operations`, which must all access one initially absent key.
 pub fn search(operations: &[&RecordedOperation]) -> Search {
     search_from(operations, &[None], STEPS_MAX)
 }
 
-/// Looks for an order of `operations`, all on one key that held one of `initial` before. It gives
-/// up after `steps_max` steps.
+/// Searches for a linearization of `operations`, which must all access one key whose initial state
+/// is among `initial`. The search is abandoned after `steps_max` steps.
 pub fn search_from(
     operations: &[&RecordedOperation],
     initial: &[Option<u64>],

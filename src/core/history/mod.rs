@@ -1,10 +1,12 @@
-//! Histories of what clients saw of a store, and the checkers for them.
+//! Histories of client operations, and consistency checkers for them.
 //!
-//! [`History::check`] trusts the slots in answers and covers every operation. [`search`] does not
-//! trust them and looks for a linear order, key by key. Eventual reads are checked for
-//! monotonicity. The simulator checks its own runs, and `distkv check` the [`Recorded`] lines of
-//! files (`docs/history.md`). Nothing here depends on DistKV: the checkers judge histories of any
-//! linearizable store with versions.
+//! [`History::check`] relies on the slots reported in responses and covers every operation.
+//! [`search`] ignores those slots and searches for a linearization of each key's operations.
+//! Eventual reads are checked for monotonicity.
+//!
+//! The simulator checks its own runs, and `distkv check` checks history files through [`Recorded`]
+//! (see `docs/history.md`). The checkers are not specific to DistKV and apply to any linearizable
+//! store with versioned values.
 
 mod eventual;
 mod line;

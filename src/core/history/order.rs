@@ -10,23 +10,25 @@ use crate::types::ReadMode;
 use std::collections::BTreeMap;
 use std::fmt;
 
-/// The request of an operation. Every write has a value with another digest. The version 0 is that
-/// of an absent key.
+/// The request of an operation.
+///
+/// Every write must have a distinct value digest. Version 0 denotes an absent key.
 #[derive(Clone, Debug, PartialEq, Eq)]
 #[expect(missing_docs, reason = "the names of the fields say what they are")]
 pub enum Request {
     /// Reads a key.
     Get,
-    /// Writes the value with this digest.
+    /// Writes the value that has this digest.
     Put { digest: u64 },
     /// Removes the key.
     Delete,
-    /// Writes the value if the version is as expected.
+    /// Writes the value if the key has the expected version.
     CompareAndSet { expected: u64, digest: u64 },
 }
 
-/// The answer to a request. The version of a value is the slot that wrote it; 0 is that of an
-/// absent key.
+/// The outcome of a request.
+///
+/// The version of a value is the slot that wrote it. Version 0 denotes an absent key.
 #[derive(Clone, Debug, PartialEq, Eq)]
 #[expect(missing_docs, reason = "the names of the fields say what they are")]
 pub enum Outcome {
@@ -36,11 +38,11 @@ pub enum Outcome {
     Absent,
     /// The write or delete took effect.
     Written { version: u64 },
-    /// The compare-and-set met another version and had no effect.
+    /// The compare-and-set found a different version and had no effect.
     Mismatch { current: u64 },
-    /// No answer: the operation may have happened.
+    /// No response arrived. The operation may have taken effect.
     Unknown,
-    /// Refused: the operation has not happened.
+    /// The request was refused and had no effect.
     Refused,
 }
 
@@ -51,22 +53,22 @@ pub struct RecordedOperation {
     pub client: u64,
     pub key: u64,
     pub request: Request,
-    /// The consistency that a read asked for.
+    /// The consistency level that a read requested.
     pub mode: ReadMode,
     pub invoked: Instant,
     pub returned: Instant,
     /// The slot at which the request was served.
     pub slot: u64,
-    /// The answer, or that there was none.
+    /// The outcome of the operation.
     pub outcome: Outcome,
 }
 
 /// A violation of linearizability or monotonicity.
 #[derive(Clone, Debug, PartialEq, Eq)]
 pub struct Violation {
-    /// What is wrong, in a sentence.
+    /// A one-sentence description of the violation.
     pub what: String,
-    /// The operations that prove it.
+    /// The operations that demonstrate the violation.
     pub operations: Vec<RecordedOperation>,
 }
 
@@ -75,12 +77,13 @@ pub struct Violation {
 pub struct History {
     /// The operations, in any order.
     pub operations: Vec<RecordedOperation>,
-    /// Versions below this may have been written before the history began; 0 for an empty store.
+    /// The version below which values may predate the history, or 0 if the store was initially
+    /// empty.
     pub preloaded_below: u64,
 }
 
 impl RecordedOperation {
-    /// True if the operation may have changed the key.
+    /// Returns true if the operation is a put, a delete or a compare-and-set.
     pub const fn is_write(&self) -> bool {
         match self.request {
             Request::Get => false,
@@ -88,7 +91,7 @@ impl RecordedOperation {
         }
     }
 
-    /// True for eventual reads, whose state may be old.
+    /// Returns true if the operation is an eventual read, which may return stale data.
     pub fn is_eventual(&self) -> bool {
         !self.is_write() && self.mode == ReadMode::Eventual
     }
@@ -110,7 +113,7 @@ impl RecordedOperation {
         if met == 0 { None } else { Some(met) }
     }
 
-    /// True if an answer with a slot came.
+    /// Returns true if the operation received a response that includes a slot.
     pub const fn is_served(&self) -> bool {
         match self.outcome {
             Outcome::Unknown | Outcome::Refused => false,
@@ -123,10 +126,10 @@ impl RecordedOperation {
 }
 
 impl History {
-    /// Checks all operations.
+    /// Checks that the history is linearizable and that eventual reads are monotonic.
     ///
     /// # Errors
-    /// The first [`Violation`], with the operations that prove it.
+    /// The first [`Violation`] found.
     pub fn check(&self) -> Result<(), Violation> {
         self.check_real_time()?;
         self.check_monotonic()?;

@@ -15,7 +15,7 @@ use std::collections::{BTreeMap, BTreeSet};
 use std::fmt::Write as _;
 use std::ops::Bound;
 
-/// The lines of any number of files, as one history.
+/// A history assembled from the lines of any number of history files.
 #[derive(Clone, Debug, Default)]
 pub struct Recorded {
     entries: Vec<FileEntry>,
@@ -30,12 +30,12 @@ pub struct Recorded {
     early_ends: Vec<(usize, FileEnd)>,
 }
 
-/// Why a file ends early.
+/// The reason why a history file ends prematurely.
 #[derive(Clone, Copy, Debug, PartialEq, Eq)]
 pub enum FileEnd {
-    /// The run was interrupted; the file has every operation until then.
+    /// The run was interrupted. The file contains every operation up to the interruption.
     BrokenOff,
-    /// The rest is missing: the writer was killed, or the file was cut.
+    /// The end of the file is missing, because the writer was killed or the file was truncated.
     Missing,
 }
 
@@ -50,26 +50,26 @@ struct Scan {
     rows: BTreeMap<String, (u64, u64)>,
 }
 
-/// What a successful check has covered.
+/// The coverage of a successful check.
 #[derive(Clone, Debug, Default, PartialEq, Eq)]
 pub struct Summary {
-    /// Number of operations; a scan counts as a read of every key it covers.
+    /// Number of operations. A scan counts as one read of every key that it covers.
     pub operations: usize,
     /// Number of distinct keys.
     pub keys: usize,
-    /// Operations without an answer.
+    /// Number of operations without a response.
     pub unknown: usize,
-    /// Answers without a slot, which the order check does not cover.
+    /// Number of responses without a slot, which the slot-based check does not cover.
     pub without_slot: usize,
-    /// Eventual reads, which are checked for monotonicity but not for real time.
+    /// Number of eventual reads, which are checked for monotonicity but not for real-time order.
     pub eventual: usize,
-    /// Scans with recorded rows.
+    /// Number of scans with recorded rows.
     pub scans: u64,
-    /// Scans without recorded rows, which are not checked.
+    /// Number of scans without recorded rows, which are not checked.
     pub scans_without_rows: u64,
-    /// Keys for which the search gave up.
+    /// The keys for which the search for a linearization was abandoned.
     pub gave_up: Vec<String>,
-    /// Truncated files, by name.
+    /// The names of the files that end prematurely, each with the reason.
     pub early_ends: Vec<(String, FileEnd)>,
 }
 
@@ -100,28 +100,29 @@ struct Names {
 }
 
 impl Recorded {
-    /// Sets whether the store held keys before the history began. By default it was empty.
+    /// Sets whether the store held keys before the history began. By default, the store is assumed
+    /// to have been empty.
     pub fn set_preloaded(&mut self, is_preloaded: bool) {
         self.is_preloaded = is_preloaded;
     }
 
-    /// Sets whether values got new versions without a recorded write, as they do when they are
-    /// recoded. The lines that follow are then judged by their values alone.
+    /// Sets whether values may have received new versions without a recorded write, as happens when
+    /// they are recoded. If so, subsequent lines are checked by their values alone.
     pub fn set_recoded(&mut self, is_recoded: bool) {
         self.is_recoded = is_recoded;
     }
 
-    /// Begins a file: the lines that follow are from it and have their own client numbers.
+    /// Starts a new file. Subsequent lines belong to this file, which has its own client ids.
     pub fn begin_file(&mut self, name: &str) {
         self.files.push(name.to_owned());
     }
 
-    /// Marks the current file as truncated.
+    /// Marks the current file as ending prematurely.
     pub fn end_file(&mut self, end: FileEnd) {
         self.early_ends.push((self.files.len().saturating_sub(1), end));
     }
 
-    /// Truncated files, by name.
+    /// Returns the names of the files that end prematurely, each with the reason.
     pub fn early_ends(&self) -> Vec<(String, FileEnd)> {
         let named = |(file, end): &(usize, FileEnd)| Some((self.files.get(*file)?.clone(), *end));
         self.early_ends.iter().filter_map(named).collect()
@@ -130,7 +131,7 @@ impl Recorded {
     /// Adds line `number` of the current file.
     ///
     /// # Errors
-    /// [`LineError`] for a line whose fields contradict each other.
+    /// [`LineError`] if the fields of the line are inconsistent.
     pub fn push(&mut self, number: u64, line: &Line) -> Result<(), LineError> {
         let unversioned = self.is_recoded.then(|| line.without_versions());
         let line = unversioned.as_ref().unwrap_or(line);
@@ -269,10 +270,11 @@ impl Recorded {
         }
     }
 
-    /// Runs every checker and returns what they covered.
+    /// Runs all checkers and returns a summary of their coverage.
     ///
     /// # Errors
-    /// The violation as text: what is wrong, the key, and the operations with their line numbers.
+    /// A description of the violation, including the key and the offending operations with their
+    /// line numbers.
     pub fn check(&self) -> Result<Summary, String> {
         let expanded = (!self.scans.is_empty()).then(|| self.expanded());
         let whole = expanded.as_ref().unwrap_or(self);

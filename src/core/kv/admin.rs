@@ -6,35 +6,37 @@ use crate::types::{Code, pack, unpack};
 use serde::{Deserialize, Serialize};
 use std::net::SocketAddr;
 
-/// A change of the cluster.
+/// An administrative request that reconfigures a running cluster.
 #[derive(Clone, Debug, PartialEq, Eq, Serialize, Deserialize)]
 #[expect(missing_docs, reason = "the names of the fields say what they are")]
 pub enum Admin {
-    /// Starts a configuration epoch with this policy and code (rule 11). The answer comes when the
-    /// leader has applied it. Older values keep their codes.
+    /// Starts a configuration epoch with this policy and code (rule 11). The leader responds once
+    /// it has applied the new configuration. Existing values keep their codes.
     Policy {
         policy: Policy,
         /// Number of data shards of new values.
         k: u8,
-        /// Number of their parity shards.
+        /// Number of parity shards of new values.
         m: u8,
-        /// `hybrid` sends full copies of values shorter than this. `None` keeps the present bound.
+        /// The size in bytes below which the `hybrid` policy replicates a value in full. `None`
+        /// keeps the current threshold.
         hybrid_bytes: Option<u32>,
     },
-    /// Changes the members. The answer comes when the log names the newcomer. The change ends by
-    /// itself when the newcomer has learnt every value; `NodeStatus` shows when.
+    /// Starts a membership change. The leader responds once the log records the change. The change
+    /// completes automatically when the learner has received every value, which `NodeStatus`
+    /// reports.
     Change {
-        /// Id and address of the newcomer.
+        /// The id and address of the node that joins, if any.
         joins: Option<(u8, SocketAddr)>,
         leaves: Option<u8>,
         /// Number of data shards of new values after the change.
         k: u8,
-        /// Number of their parity shards.
+        /// Number of parity shards of new values after the change.
         m: u8,
     },
-    /// Cancels the change of members under way.
+    /// Cancels the membership change in progress.
     CancelChange,
-    /// Hands the leadership over. The answer comes when the transfer has begun.
+    /// Transfers leadership to node `to`. The leader responds once the transfer has begun.
     Transfer { to: u8 },
 }
 
@@ -58,7 +60,7 @@ impl Admin {
         unpack(command.strip_prefix(&[NAMED_KIND])?, "policy").ok()
     }
 
-    /// The code asked for, if the request has a valid one.
+    /// Returns the requested erasure code, if the request contains a valid code.
     pub fn code(&self) -> Option<Code> {
         match self {
             Self::Policy { k, m, .. } | Self::Change { k, m, .. } => Code::new(*k, *m).ok(),

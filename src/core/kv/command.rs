@@ -3,51 +3,54 @@
 use crate::types::{Bytes, Content, DecodeError, Reader, Writer};
 use thiserror::Error;
 
-/// One command of one session.
+/// A client command as stored in the log.
 #[derive(Clone, Debug, PartialEq, Eq)]
 pub struct Command {
-    /// The session; 0 for [`Operation::OpenSession`].
+    /// The session id, or 0 for [`Operation::OpenSession`].
     pub session: u64,
-    /// Its number within the session.
+    /// The sequence number of the command within its session.
     pub sequence: u64,
-    /// The client has seen the answers to all lower sequences, so their results may be dropped.
+    /// The sequence number below which the client has received all responses. The results of those
+    /// commands may be discarded.
     pub answered_below: u64,
     /// The operation to execute.
     pub operation: Operation,
 }
 
-/// Limits on the sessions that the state keeps.
+/// Limits on the sessions that the state machine retains.
 #[derive(Clone, Copy, Debug, PartialEq, Eq)]
 pub struct Bounds {
-    /// Number of sessions; the one idle longest is evicted first.
+    /// Maximum number of sessions. The least recently used session is evicted first.
     pub sessions: u32,
-    /// Number of results kept for the session; the lowest sequence is dropped first.
+    /// Maximum number of results retained for the session. The result with the lowest sequence
+    /// number is discarded first.
     pub session_window: u32,
 }
 
-/// The operation of a command. The value written is the payload, not part of it.
+/// The operation of a command. The value to be written is stored separately, as the payload.
 #[derive(Clone, Debug, PartialEq, Eq)]
 #[expect(missing_docs, reason = "the names of the fields say what they are")]
 pub enum Operation {
-    /// Opens a session whose id is the slot. Others are evicted until the bound holds.
+    /// Opens a session whose id is the command's slot. Other sessions are evicted as needed to stay
+    /// within the limit.
     OpenSession(Bounds),
     /// Writes a key.
     Put { key: Bytes },
     /// Removes a key.
     Delete { key: Bytes },
-    /// Writes a key if its version is as expected; 0 is the version of an absent key.
+    /// Writes a key if it has the expected version. Version 0 denotes an absent key.
     CompareAndSet { key: Bytes, expected: u64 },
-    /// Removes a key if its version is as expected.
+    /// Removes a key if it has the expected version.
     CompareAndDelete { key: Bytes, expected: u64 },
 }
 
-/// A header in the log that is not a command.
+/// The error for a value header in the log that cannot be decoded as a command.
 #[derive(Clone, Debug, Error, PartialEq, Eq)]
 #[error("a command in the log cannot be read ({0}); the data is of another version of distkv")]
 pub struct CommandError(#[from] DecodeError);
 
 impl Command {
-    /// The command as the header of a value.
+    /// Encodes the command as a value header.
     pub fn encode(&self) -> Bytes {
         let mut to = Writer::new();
         to.u8(Content::COMMAND);
@@ -90,7 +93,7 @@ impl Command {
         Some((session, rest.get(..u32::from_le_bytes(*length) as usize)?))
     }
 
-    /// Parses the header of a value.
+    /// Decodes a command from a value header.
     pub fn decode(header: Bytes) -> Result<Self, CommandError> {
         let mut from = Reader::new(header);
         let content = from.u8("content")?;

@@ -10,28 +10,28 @@
 use crate::mutant::{Rule, enforced};
 use crate::time::{Duration, Instant};
 
-/// The limits of one connection.
+/// The flow control limits of one client connection.
 #[derive(Clone, Copy, Debug)]
 pub struct FlowLimits {
-    /// Commands under way.
+    /// Maximum number of commands in flight.
     pub commands: usize,
-    /// Bytes of answers that wait to be sent. One answer may exceed the limit.
+    /// Maximum bytes of unsent responses. A single response may exceed the limit.
     pub unsent_bytes: usize,
-    /// Time after which a silent client is cut off; `None` for no limit.
+    /// The time after which an idle client is disconnected, or `None` for no limit.
     pub idle: Option<Duration>,
 }
 
-/// Why a client is cut off.
+/// The reason for disconnecting a client.
 #[derive(Clone, Copy, Debug, PartialEq, Eq)]
 pub enum Cut {
-    /// It has been silent for too long.
+    /// The client has been idle for too long.
     Idle,
-    /// It takes memory from other clients: it hardly reads its answers, or does not complete a long
-    /// command.
+    /// The client ties up memory that other clients need, because it reads its responses too slowly
+    /// or does not finish sending a large command.
     Slow,
 }
 
-/// The state of one connection.
+/// The flow control state of one client connection to the load balancer.
 #[derive(Debug)]
 pub struct Flow {
     limits: FlowLimits,
@@ -67,7 +67,7 @@ enum Input {
 }
 
 impl Flow {
-    /// The state of a new connection.
+    /// Creates the state of a new connection.
     #[must_use]
     pub fn new(now: Instant, limits: FlowLimits) -> Self {
         Self {
@@ -85,7 +85,7 @@ impl Flow {
         }
     }
 
-    /// True if the next command that was read may begin.
+    /// Returns true if the next received command may start.
     #[must_use]
     pub fn may_begin(&self) -> bool {
         self.input != Input::Ignored
@@ -93,43 +93,46 @@ impl Flow {
             && self.unsent_bytes < self.limits.unsent_bytes
     }
 
-    /// True if more input may be read. Otherwise it waits in the socket.
+    /// Returns true if more input may be read. Otherwise, the input should remain in the socket.
     #[must_use]
     pub fn may_read(&self) -> bool {
         self.input == Input::Open && !self.is_held && self.may_begin()
     }
 
-    /// Tells whether the caller holds input back for a reason of its own, such as a lack of memory.
-    /// The client then does not count as silent, and its connection is not finished.
+    /// Sets whether the caller is holding back input for its own reasons, such as a lack of memory.
+    /// While input is held back, the client does not count as idle and the connection is not
+    /// finished.
     pub const fn hold_input(&mut self, is_held: bool) {
         self.is_held = is_held;
     }
 
-    /// True if answers wait to be sent or flushed.
+    /// Returns true if responses are waiting to be sent or flushed.
     #[must_use]
     pub const fn is_sending(&self) -> bool {
         self.unsent_bytes > 0 || !self.is_flushed
     }
 
-    /// True if no command and no answer is under way.
+    /// Returns true if no command or response is in flight and no input is held back.
     #[must_use]
     pub const fn is_quiet(&self) -> bool {
         self.running == 0 && !self.is_held && !self.is_sending()
     }
 
-    /// True if the connection can be closed. Ask after all commands that may begin have begun.
+    /// Returns true if the connection can be closed. Call this only after starting all commands
+    /// that may start.
     #[must_use]
     pub fn is_finished(&self) -> bool {
         self.input != Input::Open && enforced(Rule::AnsweredBeforeClosed, self.is_quiet())
     }
 
-    /// True after [`Self::handle_stop`].
+    /// Returns true if [`Self::handle_stop`] has been called.
     #[must_use]
     pub const fn is_stopping(&self) -> bool {
         self.stopped_at.is_some()
     }
 
-    /// Handles `bytes` of input; 0 is its end. A client that has stopped sending may still read.
+    /// Records that `bytes` bytes of input were read. 0 signals the end of the input, after which
+    /// the client may still read responses.
     pub fn handle_input(&mut self, now: Instant, bytes: usize) {
         // A client may write a whole pipeline before it reads the first answer.
         self.count_progress(now, bytes);
@@ -141,18 +144,23 @@ impl Flow {
         }
     }
 
-    /// Ignores all input that has not begun as a command, after `QUIT` or garbage.
+    /// Ignores all input that has not yet started as a command, for use after `QUIT` or malformed
+    /// input.
     pub const fn ignore_input(&mut self) {
         self.input = Input::Ignored;
     }
 
-    /// Handles the beginning of a command.
+    /// Records the start of a command.
+    ///
+    /// # Panics
+    /// If [`Self::may_begin`] returns false.
     pub fn handle_command(&mut self) {
         assert!(self.may_begin(), "a command begins beyond the limits: {self:?}");
         self.running += 1;
     }
 
-    /// Handles the end of a command, whose answer of `bytes` now waits to be sent.
+    /// Records the completion of a command, whose response of `bytes` bytes is now waiting to be
+    /// sent.
     pub fn handle_answer(&mut self, now: Instant, bytes: usize) {
         if !self.is_sending() {
             self.progress = Progress { since: now, moved_bytes: 0 };
@@ -162,7 +170,8 @@ impl Flow {
         self.active_at = now;
     }
 
-    /// Handles that the stream has taken `bytes` of the answers, and whether it has passed all on.
+    /// Records that the stream has accepted `bytes` bytes of responses, and whether it has flushed
+    /// all its data.
     pub fn handle_sent(&mut self, now: Instant, bytes: usize, is_flushed: bool) {
         self.unsent_bytes -= bytes;
         self.is_flushed = is_flushed;
@@ -177,22 +186,24 @@ impl Flow {
         }
     }
 
-    /// Handles that the load balancer stops. Input is read until the client pauses, because
-    /// commands that it sent before may still be on their way.
+    /// Records that the load balancer is shutting down. Input is still read until the client
+    /// pauses, because commands that it sent earlier may be in flight.
     pub fn handle_stop(&mut self, now: Instant) {
         if self.stopped_at.is_none() {
             (self.stopped_at, self.active_at) = (Some(now), now);
         }
     }
 
-    /// When to call [`Self::handle_timeout`]. Input that is ready must be read first.
+    /// Returns the time at which to call [`Self::handle_timeout`]. Any available input must be read
+    /// before that call.
     #[must_use]
     pub fn poll_timeout(&self) -> Instant {
         self.pause_ends().map_or(self.check_at, |at| at.min(self.check_at))
     }
 
-    /// Handles the timers that are due. `holds_memory` is true if an incomplete command takes
-    /// memory from other clients. Returns the reason if the client is to be cut off.
+    /// Handles expired timers, and returns the reason if the client must be disconnected.
+    ///
+    /// `holds_memory` indicates that an incomplete command ties up memory that other clients need.
     pub fn handle_timeout(&mut self, now: Instant, holds_memory: bool) -> Option<Cut> {
         if self.pause_ends().is_some_and(|at| at <= now) {
             self.input = Input::Ended;

@@ -13,37 +13,39 @@ use crate::mutant::{Mutant, breaks};
 use crate::time::Instant;
 use crate::types::Bytes;
 
-/// The version of a value, and the value.
+/// A value together with its version, as `(version, value)`.
 pub type Versioned = (u64, Bytes);
 
-/// What a change knows of the old value.
+/// The state of a read-modify-write operation on one key, expressed as its knowledge of the old
+/// value.
 #[derive(Clone, Debug, PartialEq, Eq)]
 pub enum KeyChange {
-    /// Nothing: it has just begun, or its write met another version.
+    /// The old value is unknown, because the operation has just begun or its write found a
+    /// different version.
     Begun,
-    /// What the last change wrote. Others may have written since.
+    /// The value that the previous operation wrote. Other clients may have overwritten it since.
     Remembered(Versioned),
-    /// What it has read; `None` if there is no key.
+    /// The value that was read, or `None` if the key is absent.
     Read(Option<Versioned>),
 }
 
-/// What a change does next.
+/// The next step of a read-modify-write operation.
 #[derive(Clone, Debug, PartialEq, Eq)]
 #[expect(missing_docs, reason = "the names of the fields say what they are")]
 pub enum ChangeStep {
-    /// It reads the latest value, and goes on as [`KeyChange::Read`].
+    /// Reads the latest value, and continues in the state [`KeyChange::Read`].
     Read,
-    /// It writes `value` if the version is `expected`, 0 for "absent". If it is not, the change
-    /// goes on as [`KeyChange::Begun`].
+    /// Writes `value` if the key has version `expected`, where 0 denotes an absent key. On a
+    /// mismatch, the operation continues in the state [`KeyChange::Begun`].
     Write { expected: u64, value: Bytes },
-    /// It removes the key if the version is `expected`, and otherwise goes on like a write.
+    /// Removes the key if it has version `expected`. A mismatch is handled as for a write.
     Delete { expected: u64 },
-    /// It ends without a write.
+    /// Ends the operation without a write.
     End,
 }
 
 impl KeyChange {
-    /// The old value, as far as it is known.
+    /// Returns the old value, if it is known and the key exists.
     #[must_use]
     pub const fn old(&self) -> Option<&Versioned> {
         match self {
@@ -53,10 +55,11 @@ impl KeyChange {
         }
     }
 
-    /// The next step. `new` gives the new value for the old one, or `None` to leave it.
+    /// Returns the next step. `new` computes the new value from the old value, or returns `None` to
+    /// leave the key unchanged.
     ///
     /// # Errors
-    /// That of `new` for the latest value.
+    /// The error that `new` returns for a freshly read value.
     pub fn next<E>(
         &self,
         new: impl FnOnce(Option<&Bytes>) -> Result<Option<Bytes>, E>,
@@ -78,7 +81,7 @@ impl KeyChange {
         }
     }
 
-    /// The next step of a change that removes the key.
+    /// Returns the next step of an operation that removes the key.
     #[must_use]
     pub const fn next_removal(&self) -> ChangeStep {
         match self {
@@ -91,22 +94,28 @@ impl KeyChange {
     }
 }
 
-/// The last value that a change wrote, which saves the next change of that key a read.
+/// A cache of the value that the last read-modify-write operation wrote, which saves the next
+/// operation on that key a read.
 ///
-/// A cluster that is set up anew gives the same versions to other values. It has none before its
-/// first leader, which takes an election timeout, so a value is remembered for that time at most.
+/// A recreated cluster assigns the same versions to different values. It cannot store any value
+/// until it has elected a leader, which takes an election timeout, so a value is cached for at most
+/// that long.
 #[derive(Debug, Default)]
 pub struct LastChange(Option<(Bytes, Versioned, Instant)>);
 
 impl LastChange {
-    /// Begins a change of `key`. Until one succeeds, nothing is remembered.
+    /// Begins a read-modify-write operation on `key`. The cache remains empty until an operation
+    /// succeeds.
     pub fn begin(&mut self, key: &Bytes, now: Instant) -> KeyChange {
         let last = self.0.take().filter(|(last_key, _, until)| last_key == key && now < *until);
         last.map_or(KeyChange::Begun, |(_, value, _)| KeyChange::Remembered(value))
     }
 
-    /// Remembers what a change of `key` has written, if it is short. `until` is an election timeout
-    /// after a time before the write.
+    /// Caches the value that an operation wrote to `key`, provided that the key and value are
+    /// small.
+    ///
+    /// The entry expires at `until`, which must be one election timeout after an instant that
+    /// precedes the write.
     pub fn remember(&mut self, key: &Bytes, version: u64, value: &Bytes, until: Instant) {
         if key.len() + value.len() <= REMEMBERED_BYTES {
             // Copied, because the slices would keep the whole input buffer in memory.

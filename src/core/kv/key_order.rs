@@ -9,7 +9,8 @@
 
 use std::collections::BTreeMap;
 
-/// The commands of one connection, by number. Later ones have higher numbers.
+/// A scheduler that runs a connection's commands in order if they share a key. Commands are
+/// identified by increasing numbers.
 #[derive(Debug, Default)]
 pub struct KeyOrder {
     newest: u64,
@@ -32,7 +33,8 @@ struct OpenCommand {
 }
 
 impl KeyOrder {
-    /// Adds the next command, which uses `keys`, or all keys if that is `None`. Returns its number.
+    /// Registers the next command and returns its number. The command accesses `keys`, or all keys
+    /// if `keys` is `None`.
     pub fn begin(&mut self, keys: Option<impl IntoIterator<Item = u64>>) -> u64 {
         self.newest += 1;
         let mut command = OpenCommand::default();
@@ -65,13 +67,13 @@ impl KeyOrder {
         self.newest
     }
 
-    /// True if all earlier commands that `command` must wait for have ended.
+    /// Returns true if all earlier commands on which `command` depends have completed.
     #[must_use]
     pub fn may_run(&self, command: u64) -> bool {
         self.open.get(&command).is_none_or(|command| command.earlier_count == 0)
     }
 
-    /// Ends a command. Returns those that may run now and had to wait until then.
+    /// Marks `command` as completed and returns the commands that this unblocks.
     pub fn end(&mut self, command: u64) -> Vec<u64> {
         let mut later = self.open.remove(&command).unwrap_or_default().later;
         later.retain(|later| {

@@ -1,8 +1,9 @@
-//! The key-value state machine and the clients' protocol.
+//! The key-value state machine and the client protocol.
 //!
-//! Commands are deterministic and applied in slot order, so the same slots give the same state on
-//! every node. The state machine holds keys, versions and lengths, but no payloads: those are
-//! stored as shards in the log. It knows nothing of ballots, quorums or sockets.
+//! Commands are deterministic and are applied in slot order, so the same log produces the same
+//! state on every node. The state machine holds keys, versions and value lengths. The values
+//! themselves are stored as shards in the log. This module is independent of ballots, quorums and
+//! sockets.
 
 mod admin;
 mod command;

@@ -7,38 +7,39 @@
 use super::Admin;
 use crate::types::{Bytes, DecodeError, ReadMode, Reader, Slot, Writer, invalid, pack, unpack};
 
-/// One request of a client.
+/// A client request.
 #[derive(Clone, Debug, PartialEq, Eq)]
 pub struct Request {
-    /// The id from [`super::Outcome::SessionOpened`]. 0 for [`Op::OpenSession`] and for requests
-    /// that need no session (reads, status).
+    /// The session id from [`super::Outcome::SessionOpened`]. It is 0 for [`Op::OpenSession`] and
+    /// for requests that need no session, such as reads and status requests.
     pub session: u64,
-    /// Starts at a random number and rises by one with each request of the session. The reply
-    /// repeats it.
+    /// The sequence number, which the response echoes. It starts at a random value and increases by
+    /// one with each request of the session.
     pub sequence: u64,
-    /// The client has seen the answers to all lower sequences, so their results may be dropped.
+    /// The sequence number below which the client has received all responses. The results of those
+    /// requests may be discarded.
     pub answered_below: u64,
-    /// Consistency of a read; other requests ignore it.
+    /// The consistency requirements of a read. Other requests ignore this field.
     pub read: Read,
     /// The operation and its arguments.
     pub op: Op,
 }
 
-/// The consistency of a read.
+/// The consistency requirements of a read.
 #[derive(Clone, Copy, Debug, Default, PartialEq, Eq)]
 pub struct Read {
-    /// The consistency that the client asks for.
+    /// The requested consistency level.
     pub mode: ReadMode,
-    /// The last slot that the client saw. A node that has not applied it refuses an `eventual`
-    /// read.
+    /// The latest slot that the client has observed. A node that has not yet applied this slot
+    /// refuses an `eventual` read.
     pub at_least: Slot,
 }
 
-/// The operations that a client may ask for.
+/// An operation that a client can request.
 #[derive(Clone, Debug, PartialEq, Eq)]
 #[expect(missing_docs, reason = "the names of the fields say what they are")]
 pub enum Op {
-    /// Opens a session; `sequence` is any number that identifies the reply.
+    /// Opens a session. `sequence` may be any number, and serves to match the response.
     OpenSession,
     /// Reads one key.
     Get { key: Bytes },
@@ -46,22 +47,22 @@ pub enum Op {
     Put { key: Bytes, value: Bytes },
     /// Removes one key.
     Delete { key: Bytes },
-    /// Writes one key if its version is as expected.
+    /// Writes one key if it has the expected version.
     CompareAndSet {
         key: Bytes,
-        /// The version that the key must have; 0 for "absent".
+        /// The version that the key must have, or 0 if the key must be absent.
         expected: u64,
         value: Bytes,
     },
-    /// Removes one key if its version is as expected.
+    /// Removes one key if it has the expected version.
     CompareAndDelete { key: Bytes, expected: u64 },
-    /// Reads keys from `start` on, ascending.
+    /// Reads up to `limit` rows in ascending key order, beginning at `start`.
     Scan { start: Bytes, limit: u32 },
-    /// Asks a node for its status.
+    /// Requests the status of a node.
     Status,
-    /// Changes the cluster.
+    /// Reconfigures the cluster.
     Admin(Admin),
-    /// Gives a command to the driver of the node asked; the state machine ignores it.
+    /// Passes a command to the driver of the receiving node. The state machine ignores the command.
     Control { command: Bytes },
 }
 
@@ -81,7 +82,7 @@ impl Op {
         }
     }
 
-    /// True if the operation may change the value of a key.
+    /// Returns true if the operation may change the value of a key.
     #[must_use]
     pub const fn is_write(&self) -> bool {
         match self {
@@ -103,7 +104,7 @@ impl Request {
     /// First byte of an encoded request.
     pub const KIND: u8 = 1;
 
-    /// The request as message parts; the value is not copied.
+    /// Encodes the request as a list of message parts, without copying a large value.
     pub fn encode(&self) -> Vec<Bytes> {
         let mut to = self.head();
         match &self.op {
@@ -164,7 +165,7 @@ impl Request {
         to
     }
 
-    /// Parses a request; key and value are slices of `message`.
+    /// Decodes a request. The key and value are slices of `message`.
     pub fn decode(message: Bytes) -> Result<Self, DecodeError> {
         let mut from = Reader::new(message);
         expect_kind(&mut from, Self::KIND)?;

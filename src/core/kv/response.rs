@@ -5,15 +5,15 @@ use super::request::{KIND_CONTROL, expect_kind};
 use crate::types::{Bytes, DecodeError, NodeId, Reader, Slot, Writer, invalid, pack, unpack};
 use serde::{Deserialize, Serialize};
 
-/// One answer to a client.
+/// A response to a client request.
 #[derive(Clone, Debug, PartialEq)]
 pub struct Response {
-    /// Session of the request.
+    /// The session id of the request.
     pub session: u64,
-    /// Sequence of the request.
+    /// The sequence number of the request.
     pub sequence: u64,
-    /// The slot at which the request was served: a write's own, or the last one applied before a
-    /// read.
+    /// The slot at which the request was served. For a write, this is its own slot. For a read, it
+    /// is the last slot applied before the read.
     pub served_at: Slot,
     /// The result, or the reason for a refusal.
     pub outcome: Outcome,
@@ -29,20 +29,21 @@ pub enum Outcome {
     Value { version: u64, value: Bytes },
     /// The key is absent.
     NotFound,
-    /// The key was written, or deleted; then `version` is the slot of the delete.
+    /// The key was written or deleted. For a delete, `version` is the slot of the delete.
     Written { version: u64 },
-    /// The compare-and-set met another version (0 for "absent"); nothing was written.
+    /// The compare-and-set had no effect because the key has version `current`, where 0 denotes an
+    /// absent key.
     Mismatch { current: u64 },
-    /// Rows of a scan, keys ascending.
+    /// The rows of a scan, in ascending key order.
     Rows(Vec<Row>),
-    /// The state of the node asked.
+    /// The status of the responding node.
     Status(Box<NodeStatus>),
-    /// The request was refused for this reason.
+    /// The request was refused for the given reason.
     Refused(Refusal),
-    /// The request is done or under way; there is nothing to return.
+    /// The request has completed or is in progress, and has no result to return.
     Done,
-    /// The driver's answer to a command. Also the answer to any change from a client that is not an
-    /// operator. It is a packed `Result`, whose error is a text.
+    /// The driver's response to a control command, as a packed `Result` with a string error. It is
+    /// also the response to an administrative request from a client without operator rights.
     Controlled { answer: Bytes },
 }
 
@@ -55,37 +56,39 @@ pub struct Row {
     pub value: Bytes,
 }
 
-/// Why a request was refused. A refused request has changed nothing.
+/// The reason why a request was refused. A refused request has no effect.
 #[derive(Clone, Copy, Debug, PartialEq, Eq, PartialOrd, Ord, Hash, Serialize, Deserialize)]
 #[serde(rename_all = "kebab-case")]
 #[expect(missing_docs, reason = "the names of the fields say what they are")]
 pub enum Refusal {
-    /// Only the leader serves this request. This node names the one that it knows.
+    /// Only the leader can serve this request. `leader` is the current leader, if this node knows
+    /// it.
     NotLeader { leader: Option<u8> },
-    /// Too many requests are waiting: try again later.
+    /// Too many requests are queued. The client should retry later.
     Busy,
     /// The session is unknown or was evicted. An earlier attempt may have taken effect.
     SessionUnknown,
-    /// The sequence is older than the results kept. An earlier attempt may have taken effect.
+    /// The request is older than the results that the session retains. An earlier attempt may have
+    /// taken effect.
     Stale,
-    /// The disk is nearly full; deletes are still accepted.
+    /// The disk is nearly full. Deletes are still accepted.
     DiskFull,
     /// The key is empty or too long.
     KeyBound,
     /// The value is too long.
     ValueBound,
-    /// Too few shards can be reached, or the node that should lead cannot.
+    /// Too few shards are reachable, or the target of a leadership transfer cannot become leader.
     Unavailable,
-    /// This node has not applied the slot that the client has seen, or is too far behind to take a put:
-    /// ask another one.
+    /// This node has not yet applied the slot that the client has observed, or lags too far to
+    /// accept a write. The client should try another node.
     Behind,
     /// The requested configuration is unsafe in this cluster.
     Unsafe,
-    /// Another change of the members is under way.
+    /// Another membership change is in progress.
     ChangeUnderWay,
-    /// The id or the address of the newcomer belongs or belonged to a member.
+    /// The id or address of the joining node belongs or belonged to a member.
     IdUsed,
-    /// The node that should leave is not a member.
+    /// The node to be removed is not a member.
     NotMember,
 }
 
@@ -93,7 +96,7 @@ impl Response {
     /// First byte of an encoded response.
     pub const KIND: u8 = 2;
 
-    /// The response as message parts; values are not copied.
+    /// Encodes the response as a list of message parts, without copying large values.
     pub fn encode(&self) -> Vec<Bytes> {
         let mut to = Writer::new();
         to.u8(Self::KIND);
@@ -142,7 +145,7 @@ impl Response {
         to.finish()
     }
 
-    /// Parses a response; values are slices of `message`.
+    /// Decodes a response. Values are slices of `message`.
     pub fn decode(message: Bytes) -> Result<Self, DecodeError> {
         let mut from = Reader::new(message);
         expect_kind(&mut from, Self::KIND)?;
@@ -227,7 +230,7 @@ fn decode_refusal(from: &mut Reader) -> Result<Refusal, DecodeError> {
 }
 
 impl Refusal {
-    /// The leader that the refusing node named, if any.
+    /// Returns the leader that the refusing node reported, if any.
     pub fn leader(self) -> Option<NodeId> {
         match self {
             Self::NotLeader { leader } => leader.map(NodeId),

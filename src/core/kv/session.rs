@@ -42,8 +42,10 @@ impl Session {
 }
 
 impl State {
-    /// True if the session belongs to another client than this request. Each client starts its
-    /// sequences at its own random number (rule 17). False for a session without any request yet.
+    /// Returns true if `session` belongs to a client other than the sender of request `sequence`.
+    ///
+    /// Clients are distinguished by their sequence numbers, which start at a random value (rule
+    /// 17). The result is false for a session that has no requests yet.
     pub fn is_anothers(&self, session: u64, sequence: u64) -> bool {
         let Some(session) = self.sessions.get(&session) else { return false };
         let known = session.results.back().map_or(session.floor, |(last, _)| *last);

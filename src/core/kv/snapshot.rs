@@ -152,7 +152,7 @@ impl State {
         }
     }
 
-    /// Reads what [`Self::write_snapshot`] wrote.
+    /// Decodes the output of [`Self::write_snapshot`].
     pub fn read_snapshot(from: &mut Reader) -> Result<Self, DecodeError> {
         let mut state = Self::new();
         state.is_unchecked.set(true);

@@ -19,19 +19,20 @@ use std::hint::black_box;
 use std::ops::Bound;
 use xxhash_rust::xxh3::{xxh3_64, xxh3_64_with_seed};
 
-/// Where the value of a key is stored.
+/// The index entry of a key, which locates its value in the log.
 #[derive(Clone, Copy, Debug, PartialEq, Eq)]
 pub struct Entry {
     /// The slot that wrote the value, which is its version.
     pub version: Slot,
     /// Length of the value in bytes.
     pub payload_bytes: u32,
-    /// Fingerprint of the value ([`ValueMeta::fingerprint`]). A record without it belongs to
-    /// another value.
+    /// The fingerprint of the value ([`ValueMeta::fingerprint`]). A log record with a different
+    /// fingerprint belongs to another value.
     pub fingerprint: u32,
 }
 
-/// The effect of a command. The version of a key is the slot that wrote it, or 0 if it is absent.
+/// The effect of a command. The version of a key is the slot that wrote it, or 0 if the key is
+/// absent.
 #[derive(Clone, Copy, Debug, PartialEq, Eq, Hash)]
 #[expect(missing_docs, reason = "the names of the fields say what they are")]
 pub enum Applied {
@@ -41,12 +42,12 @@ pub enum Applied {
     Written { version: u64 },
     /// The key to delete was absent.
     NotFound,
-    /// The comparison met another version and had no effect.
+    /// The key did not have the expected version, so the command had no effect.
     Mismatch { current: u64 },
     /// The session was evicted or never opened. The command had no effect.
     SessionUnknown,
-    /// The sequence is older than the results kept. The command had no effect now, but may have had
-    /// before.
+    /// The command is older than the results that the session retains. It had no effect now, but an
+    /// earlier attempt may have taken effect.
     Stale,
 }
 
@@ -69,15 +70,17 @@ impl Applied {
 pub struct Execution {
     /// The effect of the command.
     pub applied: Applied,
-    /// The slot at which it took effect: an earlier one for a repeated request.
+    /// The slot at which the command took effect. For a repeated request, this is the slot of the
+    /// original execution.
     pub slot: Slot,
-    /// The entry that it replaced or removed.
+    /// The entry that the command replaced or removed.
     pub superseded: Option<Entry>,
-    /// True if the slot's value is now the current one of a key. Otherwise the log may drop it.
+    /// Whether the slot now holds the current value of a key. If not, the log may discard the
+    /// slot's value.
     pub is_current: bool,
 }
 
-/// Keys, versions and sessions at one slot.
+/// The state machine: the keys, versions and sessions as of the last applied slot.
 #[derive(Debug, Default)]
 pub struct State {
     pub(super) applied: Slot,
@@ -95,19 +98,19 @@ pub struct State {
 }
 
 impl State {
-    /// The state before the first slot.
+    /// Creates the empty state that precedes the first slot.
     pub fn new() -> Self {
         Self::default()
     }
 
-    /// Executes the command of the next slot. Returns `None` for a no-op and for a configuration,
-    /// which do not concern this state.
+    /// Executes the command of the next slot. Returns `None` for no-ops and configuration entries,
+    /// which affect neither keys nor sessions.
     ///
     /// # Errors
-    /// [`CommandError`] for a header that is not a command; the node must stop.
+    /// [`CommandError`] if the header cannot be decoded as a command. The node must then stop.
     ///
     /// # Panics
-    /// If `value` is not the next slot's.
+    /// If `value` does not belong to the next slot.
     pub fn apply(&mut self, value: &ValueMeta) -> Result<Option<Execution>, CommandError> {
         let (slot, header) = (value.slot(), &value.header);
         assert_eq!(slot, self.applied.next(), "slots are applied in order");
@@ -242,22 +245,22 @@ impl State {
         Execution { superseded, is_current: true, ..Execution::of(slot, applied) }
     }
 
-    /// The slot and effect of an earlier request, if its result is still kept.
+    /// Returns the slot and effect of an earlier request, if its result is still retained.
     pub fn result(&self, session: u64, sequence: u64) -> Option<(Slot, Applied)> {
         self.sessions.get(&session)?.result(sequence)
     }
 
-    /// The entry of `key`, if the key exists.
+    /// Returns the entry of `key`, if the key exists.
     pub fn entry(&self, key: &[u8]) -> Option<Entry> {
         self.keys.get(key)
     }
 
-    /// True if `value` is the current version of the key that it writes.
+    /// Returns true if `value` is the current version of the key that it writes.
     pub fn is_current(&self, value: &ValueMeta) -> bool {
         self.current_key(value).is_some()
     }
 
-    /// The key whose current version is `value`, if there is one.
+    /// Returns the key whose current version is `value`, if any.
     pub fn current_key(&self, value: &ValueMeta) -> Option<Bytes> {
         if value.content() != Content::Command {
             return None;
@@ -273,37 +276,39 @@ impl State {
         is_it.then_some(key)
     }
 
-    /// Keys after `key`, ascending; all keys if `key` is `None`.
+    /// Iterates in ascending order over the keys greater than `key`, or over all keys if `key` is
+    /// `None`.
     pub fn after(&self, key: Option<&[u8]>) -> impl Iterator<Item = (&[u8], Entry)> {
         self.keys.from(key.map_or(Bound::Unbounded, Bound::Excluded))
     }
 
-    /// Keys from `start` on, ascending.
+    /// Iterates in ascending order over the keys greater than or equal to `start`.
     pub fn range(&self, start: &[u8]) -> impl Iterator<Item = (&[u8], Entry)> {
         self.keys.from(Bound::Included(start))
     }
 
-    /// The last slot applied.
+    /// Returns the last applied slot.
     pub const fn applied(&self) -> Slot {
         self.applied
     }
 
-    /// Number of keys.
+    /// Returns the number of keys.
     pub fn key_count(&self) -> u64 {
         self.keys.len() as u64
     }
 
-    /// Number of sessions.
+    /// Returns the number of sessions.
     pub fn session_count(&self) -> u64 {
         self.sessions.len() as u64
     }
 
-    /// Total size of all keys and current values.
+    /// Returns the total size of all keys and current values in bytes.
     pub const fn live_bytes(&self) -> u64 {
         self.live_bytes
     }
 
-    /// A digest of all applied slots and their effects, equal on nodes that applied the same slots.
+    /// Returns a digest of all applied slots and their effects. Nodes that have applied the same
+    /// slots have the same digest.
     pub const fn digest(&self) -> u64 {
         self.digest
     }
@@ -321,8 +326,11 @@ impl State {
         self.digest = xxh3_64_with_seed(&self.mixed, self.digest);
     }
 
-    /// Panics if counters and contents disagree, or a bound is exceeded. The cost is linear in the
-    /// state, but zero if nothing has changed since the last check.
+    /// Checks the internal invariants. This takes time linear in the size of the state, but returns
+    /// immediately if nothing has changed since the last check.
+    ///
+    /// # Panics
+    /// If the counters do not match the contents, or a limit is exceeded.
     pub fn check_invariants(&self) {
         if !self.is_unchecked.replace(false) {
             return;
@@ -350,7 +358,7 @@ impl Execution {
     }
 }
 
-/// The digest of a value for histories.
+/// Computes the digest that represents a value in histories.
 pub fn value_digest(value: &[u8]) -> u64 {
     xxh3_64(value)
 }

@@ -9,15 +9,15 @@ use std::net::SocketAddr;
 #[derive(Clone, Copy, Debug, PartialEq, Eq, Serialize, Deserialize)]
 #[serde(rename_all = "kebab-case")]
 pub enum Role {
-    /// The node follows a leader or waits for one.
+    /// The node follows a leader or is waiting for a leader to be elected.
     Follower,
-    /// The node campaigns and asks for promises.
+    /// The node is running for election and collecting promises.
     Candidate,
-    /// The node leads and proposes.
+    /// The node is the leader and proposes values.
     Leader,
 }
 
-/// The status of a node, for `distkv status`.
+/// The status of a node, as shown by `distkv status`.
 #[derive(Clone, Debug, PartialEq, Serialize, Deserialize)]
 #[expect(missing_docs, reason = "the names of the fields say what they are")]
 pub struct NodeStatus {
@@ -25,74 +25,79 @@ pub struct NodeStatus {
     pub role: Role,
     pub leader: Option<u8>,
     pub ballot: Ballot,
-    /// Every slot up to here is known to be chosen.
+    /// The slot up to which all slots are known to be chosen.
     pub chosen: Slot,
-    /// Every slot up to here is applied.
+    /// The last applied slot.
     pub applied: Slot,
     /// The last slot with an accepted value.
     pub last: Slot,
     pub keys: u64,
     pub sessions: u64,
-    /// Total size of all keys and current values.
+    /// Total size of all keys and current values in bytes.
     pub live_bytes: u64,
-    /// Number of restarts of this data directory.
+    /// Number of times that a node has started with this data directory, including the current
+    /// start.
     pub boot: u64,
-    /// What a leader knows of its peers.
+    /// The leader's view of its peers.
     pub peers: Vec<PeerStatus>,
-    /// Values rebuilt since the start, for reads or for catching up.
+    /// Number of values reconstructed since startup, for reads or to catch up.
     pub rebuilt_count: u64,
-    /// Invalid datagrams since the start.
+    /// Number of invalid datagrams received since startup.
     pub garbage_count: u64,
-    /// Elections that this node has won since its start.
+    /// Number of elections that this node has won since startup.
     pub elections_won: u64,
-    /// Campaigns that it has begun since its start. Many more campaigns than wins indicate a ballot
-    /// race.
+    /// Number of elections that this node has started since startup. A count far above
+    /// `elections_won` indicates competing candidates.
     pub campaigns: u64,
-    /// True if the free disk space is below the reserve.
+    /// Whether the free disk space is below the reserve.
     pub disk_full: bool,
-    /// Number of the configuration epoch in force.
+    /// The current configuration epoch.
     pub epoch: u64,
     pub policy: String,
-    /// The code of its coded values.
+    /// The erasure code of the current epoch.
     pub code: String,
-    /// `hybrid` sends full copies of values shorter than this.
+    /// The size in bytes below which the `hybrid` policy replicates a value in full.
     pub hybrid_bytes: u32,
-    /// The members in force, in the order of their shards' homes.
+    /// The current members, ordered by the index of their home shard.
     pub members: Vec<MemberStatus>,
     pub change: Option<ChangeStatus>,
-    /// For a leader: true if every prepare quorum has a node that durably knows the members.
+    /// Whether every prepare quorum contains a node that has durably stored the current membership.
+    /// Only the leader reports this.
     pub settled: bool,
-    /// Whether the node is a member.
+    /// The membership state of the node.
     pub standing: Standing,
-    /// Nodes that refuse this one because its id belongs to another data directory.
+    /// The nodes that reject this node because its id belongs to a different data directory.
     pub refused_by: Vec<u8>,
-    /// Its index snapshots, and the upkeep of its shards.
+    /// The status of index snapshots, shard repair and scrubbing.
     pub storage: StorageStatus,
-    /// Counters of sealed datagrams; `None` if the cluster has no keys.
+    /// The encryption counters, or `None` if the cluster has no keys.
     #[serde(default, with = "last_or_nothing")]
     pub seal: Option<SealStatus>,
-    /// Slots in which damage has made the node's promises unreliable. When packed, it needs a
-    /// `seal` before it.
+    /// The slots in which storage corruption has made the node's promises unreliable. In the packed
+    /// encoding, this field requires `seal` to be present.
     #[serde(default, with = "last_or_nothing")]
     pub doubt: Option<Doubt>,
 }
 
 impl NodeStatus {
-    /// The leader's status: of the nodes that say they lead, the one with the highest ballot. The
-    /// others are cut off or paused, and have not heard of their successor.
+    /// Returns the status of the current leader.
+    ///
+    /// If several nodes report that they are the leader, the node with the highest ballot is
+    /// selected. The others are partitioned or paused, and have not yet learnt of their successor.
     pub fn of_leader<S: Borrow<Self>>(statuses: impl IntoIterator<Item = S>) -> Option<S> {
         let leaders = statuses.into_iter().filter(|status| status.borrow().role == Role::Leader);
         leaders.max_by_key(|status| status.borrow().ballot)
     }
 }
 
-/// Open slots in which a node's promises do not count until the damage is repaired (rule 13).
+/// The undecided slots in which a node's promises do not count until its corrupted records are
+/// repaired (rule 13).
 #[derive(Clone, Copy, Debug, PartialEq, Eq, Serialize, Deserialize)]
 #[serde(rename_all = "kebab-case")]
 pub enum Doubt {
-    /// Number of such slots.
+    /// The number of affected slots.
     Slots(u64),
-    /// Every open slot.
+    /// All undecided slots.
     Every,
 }
 
@@ -123,86 +128,88 @@ mod last_or_nothing {
     }
 }
 
-/// Counters of sealed datagrams since the start of a node, in datagrams unless named otherwise.
+/// The encryption counters of a node since startup.
 #[derive(Clone, Copy, Debug, Default, PartialEq, Eq, Serialize, Deserialize)]
 pub struct SealStatus {
-    /// Sessions established with nodes and clients.
+    /// Number of encrypted sessions established with nodes and clients.
     pub sessions: u64,
-    /// Arrived without a seal.
+    /// Number of datagrams that arrived unencrypted.
     pub unsealed: u64,
-    /// Handshakes with another key, of another cluster, or of another version.
+    /// Number of handshakes with a different key, cluster or version.
     pub other_key: u64,
-    /// Sealed without the session's keys, of an unknown session, or damaged.
+    /// Number of datagrams that failed authentication, belonged to an unknown session or were
+    /// corrupted.
     pub forged: u64,
-    /// Received before.
+    /// Number of datagrams that had already been received.
     pub replayed: u64,
-    /// Sealed with a valid key, but for another address.
+    /// Number of datagrams that were encrypted with a valid key but intended for a different
+    /// address.
     pub misdirected: u64,
-    /// Messages that only members may send, sealed with the clients' key.
+    /// Number of messages that only members may send but that were encrypted with the client key.
     pub not_member: u64,
 }
 
-/// A member, or a newcomer.
+/// A member or a learner.
 #[derive(Clone, Copy, Debug, PartialEq, Eq, Serialize, Deserialize)]
 pub struct MemberStatus {
     /// Id of the node.
     pub node: u8,
-    /// Address on which it listens.
+    /// The address on which the node listens.
     pub address: SocketAddr,
 }
 
-/// A change of members under way.
+/// A membership change in progress.
 #[derive(Clone, Debug, PartialEq, Eq, Serialize, Deserialize)]
 pub struct ChangeStatus {
-    /// The newcomer, which is still learning the values.
+    /// The learner that is joining, if any.
     pub joins: Option<MemberStatus>,
-    /// Id of the member that leaves.
+    /// The id of the member that is leaving, if any.
     pub leaves: Option<u8>,
-    /// The code of new values after the change.
+    /// The erasure code for new values after the change.
     pub code: String,
 }
 
-/// The standing of a node in the cluster.
+/// The membership state of a node.
 #[derive(Clone, Copy, Debug, PartialEq, Eq, Serialize, Deserialize)]
 #[serde(rename_all = "kebab-case")]
 pub enum Standing {
-    /// The node is a member and has a vote.
+    /// The node is a voting member.
     Member,
-    /// The node is learning the values and will become a member.
+    /// The node is a learner, and will become a member once it has caught up.
     Newcomer,
-    /// The log does not name the node yet.
+    /// The log does not list the node yet.
     Unknown,
-    /// The node left, or its joining was cancelled. Its id is refused for ever.
+    /// The node has left, or its addition was cancelled. Its id can never be used again.
     Removed,
 }
 
 /// The status of a node's index snapshots and shards.
 #[derive(Clone, Debug, Default, PartialEq, Serialize, Deserialize)]
 pub struct StorageStatus {
-    /// The slot of its latest durable index snapshot; zero without one.
+    /// The slot of the latest durable index snapshot, or zero if there is none.
     pub snapshot: Slot,
-    /// The log may drop slots up to here.
+    /// The slot up to which the log may discard entries.
     pub floor: Slot,
-    /// Slots dropped since the start.
+    /// Number of slots discarded since startup.
     pub reclaimed_count: u64,
-    /// Index snapshots installed from peers since the start.
+    /// Number of index snapshots installed from peers since startup.
     pub restored_count: u64,
-    /// Progress of fetching an index snapshot: parts received and parts in total (0 if not known
-    /// yet).
+    /// The progress of fetching an index snapshot, as the number of parts received and the total
+    /// number of parts (0 if not yet known).
     pub restoring: Option<(u32, u32)>,
-    /// Progress of restoring shards after an index snapshot from a peer: keys visited and keys in
-    /// total.
+    /// The progress of restoring shards after installing a peer's index snapshot, as the number of
+    /// keys visited and the total number of keys.
     pub repairing: Option<(u64, u64)>,
-    /// Complete passes of the scrub over all keys since the start.
+    /// Number of complete scrub passes over all keys since startup.
     pub scrub_passes: u64,
-    /// Values whose shards were read and verified since start.
+    /// Number of values whose shards were read and verified since startup.
     pub scrubbed_count: u64,
-    /// Values whose lost shards were restored since the start.
+    /// Number of values whose missing shards were restored since startup.
     pub repaired_count: u64,
-    /// Values whose shards the last pass could not restore, because too few nodes had any or
-    /// answered.
+    /// Number of values whose shards the last pass could not restore, because too few nodes held
+    /// shards or responded.
     pub unrebuilt_count: u64,
-    /// The first keys of such values, escaped.
+    /// The first few keys of those values, with non-printable bytes escaped.
     pub unrebuilt_keys: Vec<String>,
 }
 
@@ -211,12 +218,12 @@ pub struct StorageStatus {
 pub struct PeerStatus {
     /// Id of the peer.
     pub node: u8,
-    /// True if the leader heard from it within the failure timeout.
+    /// Whether the leader has heard from the peer within the failure timeout.
     pub alive: bool,
-    /// The last slot that it reported as applied.
+    /// The last slot that the peer reported as applied.
     pub applied: Slot,
-    /// The last slot up to which it reported its shards as durable. Reported only while members
-    /// change.
+    /// The slot up to which the peer reported its shards as durable. Peers report this only during
+    /// a membership change.
     pub durable: Slot,
 }
 

@@ -6,39 +6,40 @@ use serde::{Deserialize, Serialize};
 use std::net::SocketAddr;
 use std::time::Duration;
 
-/// The faults and limits of one direction between two nodes.
+/// The emulated properties of a link between two nodes, in one direction.
 #[derive(Clone, Debug, Default, PartialEq, Serialize, Deserialize)]
 #[serde(deny_unknown_fields, default)]
 #[cfg_attr(feature = "schema", derive(schemars::JsonSchema))]
 pub struct LinkConfig {
-    /// Probability that a datagram is lost outside bursts.
+    /// Packet loss probability (0 to 1) outside loss bursts.
     pub loss: f64,
-    /// Probability per datagram that a burst of loss begins (Gilbert-Elliott).
+    /// Probability per datagram that a loss burst begins (Gilbert-Elliott model).
     pub burst_enter: f64,
-    /// Probability per datagram that a burst ends.
+    /// Probability per datagram that a loss burst ends.
     pub burst_exit: f64,
-    /// Probability that a datagram is lost within a burst.
+    /// Packet loss probability during a loss burst.
     pub burst_loss: f64,
-    /// Propagation delay.
+    /// One-way propagation delay.
     pub delay_ms: f64,
-    /// Largest deviation from `delay_ms`. Delays are uniform within it, which also reorders
-    /// datagrams.
+    /// Maximum random deviation above or below `delay_ms`. Delays are uniformly distributed over
+    /// this range, so jitter also reorders datagrams.
     pub jitter_ms: f64,
-    /// Probability that a datagram is delayed by another `reorder_ms`.
+    /// Probability that a datagram is reordered by delaying it for an additional `reorder_ms`.
     pub reorder: f64,
     /// Additional delay of a reordered datagram.
     pub reorder_ms: f64,
-    /// Probability that a datagram arrives twice.
+    /// Probability that a datagram is delivered twice.
     pub duplicate: f64,
     /// Probability that one to three bits of a datagram are flipped.
     pub corrupt: f64,
-    /// Bandwidth in Mbit/s; 0 is unlimited.
+    /// Bandwidth in Mbit/s. 0 means unlimited.
     pub rate_mbit: f64,
-    /// Most bytes that wait for the bandwidth; further datagrams are dropped. 0 is 256 KiB.
+    /// Capacity of the queue of a bandwidth-limited link. Datagrams that do not fit are dropped. 0
+    /// selects 256 KiB.
     pub queue_bytes: u64,
-    /// Longest datagram in bytes; longer ones are dropped silently. 0 is no limit.
+    /// Maximum datagram size. Larger datagrams are dropped silently. 0 means unlimited.
     pub longest_bytes: u64,
-    /// If true, nothing passes: a partition in this direction.
+    /// Whether the link drops all datagrams, which emulates a network partition in this direction.
     pub down: bool,
 }
 

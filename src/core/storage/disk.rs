@@ -9,57 +9,61 @@
 use crate::types::Bytes;
 use thiserror::Error;
 
-/// Files by name in one directory that belongs to one node.
+/// The storage interface of the log: named files in a directory that belongs to one node.
 pub trait Disk {
-    /// Creates `name` with `bytes` reserved, all reading as zero. Durable when it returns.
+    /// Creates the file `name` with `bytes` bytes preallocated, all of which read as zero. The file
+    /// is durable when this returns.
     ///
     /// # Errors
-    /// [`DiskError::NoSpace`] when the bytes cannot be reserved, in which case no file is left
-    /// behind; [`DiskError::Exists`].
+    /// [`DiskError::NoSpace`] if the space cannot be allocated, in which case no file is left
+    /// behind. [`DiskError::Exists`] if the file already exists.
     fn create(&mut self, name: &str, bytes: u64) -> Result<(), DiskError>;
 
-    /// Like [`Self::create`], but `name` may take over the space of the file `old` with its bytes.
-    /// `old` is gone when this succeeds. After a crash, either file or none may be there.
+    /// Creates the file `name` like [`Self::create`], but may recycle the space and contents of the
+    /// file `old`.
+    ///
+    /// On success, `old` no longer exists. After a crash, either file or neither may exist.
     ///
     /// # Errors
-    /// As [`Self::create`].
+    /// The same as for [`Self::create`].
     fn reuse(&mut self, old: &str, name: &str, bytes: u64) -> Result<(), DiskError> {
         self.delete(old)?;
         self.create(name, bytes)
     }
 
-    /// Like [`Self::reuse`], for a file that is only kept for a later reuse. Nothing needs to be
-    /// durable.
+    /// Recycles `old` like [`Self::reuse`], as a spare file that is kept only for later reuse. The
+    /// result need not be durable.
     ///
     /// # Errors
-    /// As [`Self::create`].
+    /// The same as for [`Self::create`].
     fn set_aside(&mut self, old: &str, name: &str, bytes: u64) -> Result<(), DiskError> {
         self.reuse(old, name, bytes)
     }
 
-    /// Writes `parts` one after the other from `offset` (bytes) on. After a crash, any part of this
-    /// write may be there.
+    /// Writes `parts` consecutively, starting at byte `offset`. After a crash, any part of the
+    /// write may have persisted.
     ///
     /// # Errors
-    /// [`DiskError`]; it is then unknown how much was written.
+    /// [`DiskError`] if the write fails. The amount of data written is then unknown.
     fn write_at(&mut self, name: &str, offset: u64, parts: &[Bytes]) -> Result<(), DiskError>;
 
-    /// Lets the disk write data back between syncs, which will be rare. If that fails, the next
-    /// write or sync fails.
+    /// Enables continuous background writeback, for logs that rarely sync. If a writeback fails,
+    /// the next write or sync fails.
     fn write_back_steadily(&mut self) {}
 
-    /// Reads `bytes` from `offset` on; fewer only at the end of the file.
+    /// Reads `bytes` bytes starting at `offset`. The result is shorter only at the end of the file.
     ///
     /// # Errors
-    /// [`DiskError`]; for existing but unreadable bytes, [`DiskError::Failed`] with the operation
-    /// `read`.
+    /// [`DiskError`] if the read fails. Data that exists but is unreadable yields
+    /// [`DiskError::Failed`] with the operation `read`.
     fn read_at(&mut self, name: &str, offset: u64, bytes: usize) -> Result<Bytes, DiskError>;
 
-    /// Announces a read, so that the device can fetch its bytes meanwhile. It does not wait for
-    /// them, and errors are left to the read.
+    /// Hints that a range will be read soon, so that the device can prefetch it. The call does not
+    /// block, and any error is reported by the later read.
     fn read_ahead(&mut self, _name: &str, _offset: u64, _bytes: usize) {}
 
-    /// True if the last read had to wait for the device; false if that is unknown.
+    /// Returns true if the last read had to wait for the device, and false if it did not or if this
+    /// is unknown.
     fn has_missed_cache(&self) -> bool {
         false
     }
@@ -67,81 +71,84 @@ pub trait Disk {
     /// Makes everything written to `name` durable (fdatasync).
     ///
     /// # Errors
-    /// [`DiskError`]; the bytes written since the last sync may then be lost, and a successful
-    /// second call does not prove otherwise.
+    /// [`DiskError`] if the sync fails. Data written since the last successful sync may then be
+    /// lost, even if a later call succeeds.
     fn sync(&mut self, name: &str) -> Result<(), DiskError>;
 
-    /// Begins to sync everything written to `name` so far. Other calls may follow while the sync
-    /// runs, but no second call of this function.
+    /// Starts to sync all data written to `name` so far. Other methods may be called while the sync
+    /// is in progress, but this method must not be called again until it has ended.
     ///
     /// # Errors
-    /// As [`Self::sync`].
+    /// The same as for [`Self::sync`].
     fn begin_sync(&mut self, name: &str) -> Result<(), DiskError> {
         self.sync(name)
     }
 
-    /// Waits for the sync that was begun.
+    /// Waits for the sync that [`Self::begin_sync`] started.
     ///
     /// # Errors
-    /// As [`Self::sync`].
+    /// The same as for [`Self::sync`].
     fn end_sync(&mut self) -> Result<(), DiskError> {
         Ok(())
     }
 
-    /// Cuts `name` to `bytes` and frees the rest. Durable when it returns.
+    /// Truncates `name` to `bytes` bytes and frees the remaining space. The change is durable when
+    /// this returns.
     ///
     /// # Errors
-    /// [`DiskError`] when the system refuses.
+    /// [`DiskError`] if the operating system reports an error.
     fn truncate(&mut self, name: &str, bytes: u64) -> Result<(), DiskError>;
 
-    /// Deletes `name`; a missing file is no error.
+    /// Deletes `name`. A missing file is not an error.
     ///
     /// # Errors
-    /// [`DiskError`] when the system refuses.
+    /// [`DiskError`] if the operating system reports an error.
     fn delete(&mut self, name: &str) -> Result<(), DiskError>;
 
-    /// Deletes several files. After a crash, any of them may be left.
+    /// Deletes several files. After a crash, any of them may still exist.
     ///
     /// # Errors
-    /// As [`Self::delete`].
+    /// The same as for [`Self::delete`].
     fn delete_all(&mut self, names: &[String]) -> Result<(), DiskError> {
         names.iter().try_for_each(|name| self.delete(name))
     }
 
-    /// Lists all files, names ascending.
+    /// Lists all files, sorted by name.
     ///
     /// # Errors
     /// [`DiskError`] when the directory cannot be read.
     fn list(&mut self) -> Result<Vec<FileInfo>, DiskError>;
 
-    /// Replaces a small file atomically: after a crash it has either the old or the new contents.
+    /// Replaces a small file atomically. After a crash, the file has either its old or its new
+    /// contents.
     ///
     /// # Errors
-    /// [`DiskError`] when the system refuses.
+    /// [`DiskError`] if the operating system reports an error.
     fn replace(&mut self, name: &str, contents: &[u8]) -> Result<(), DiskError>;
 
-    /// Bytes that can still be reserved; `None` if unknown.
+    /// Returns the number of bytes that can still be allocated, or `None` if this is unknown.
     ///
     /// # Errors
-    /// [`DiskError`] when the system does not answer.
+    /// [`DiskError`] if the free space cannot be queried.
     fn free_bytes(&mut self) -> Result<Option<u64>, DiskError>;
 
-    /// A number that identifies this boot of the machine (not of the process); `None` if unknown.
-    /// Unsynced data survives only while it stays the same.
+    /// Returns an identifier of the current boot of the machine, or `None` if it is unknown.
+    /// Unsynced data survives only as long as this identifier stays the same.
     fn machine_boot(&mut self) -> Option<u64>;
 
-    /// A new number that no client can guess. A log that begins without one reuses no files.
+    /// Generates a random number that clients cannot guess. A log that is created without such a
+    /// secret never recycles files.
     fn draw_secret(&mut self) -> Option<u64> {
         None
     }
 }
 
-/// One file of a directory.
+/// The name and length of a file.
 #[derive(Clone, Debug, PartialEq, Eq)]
 pub struct FileInfo {
     /// Name of the file within the directory.
     pub name: String,
-    /// Length of the file.
+    /// Length of the file in bytes.
     pub bytes: u64,
 }
 
@@ -166,7 +173,7 @@ pub enum DiskError {
 }
 
 impl DiskError {
-    /// True if existing bytes could not be read.
+    /// Returns true if the error is a failure to read existing data.
     #[must_use]
     pub fn is_of_reading(&self) -> bool {
         matches!(self, Self::Failed { operation: "read", .. })

@@ -4,7 +4,7 @@ use super::disk::{DiskError, REPLACE};
 use crate::types::{NodeId, Slot};
 use thiserror::Error;
 
-/// Why this node must not use a data directory.
+/// An error that prevents a node from using a data directory.
 #[derive(Clone, Debug, Error, PartialEq, Eq)]
 #[expect(missing_docs, reason = "the messages describe the variants and their fields")]
 pub enum OpenError {
@@ -36,7 +36,8 @@ pub enum OpenError {
     IdentityMissing { file: &'static str, segments: usize },
     #[error("{file} exists, but all log segments are missing: {REPLACE}")]
     LogMissing { file: &'static str },
-    /// The machine has restarted since the data was written without syncs (rule 12).
+    /// The machine has rebooted since data was written without syncing, so the data may be lost
+    /// (rule 12).
     #[error(
         "the machine has restarted without a clean stop of this node, which ran with durability \
          `os`, so promises may be lost: {REPLACE}; if \
@@ -47,22 +48,23 @@ pub enum OpenError {
     Log(#[from] LogError),
 }
 
-/// Why a log operation failed.
+/// An error in a log operation.
 #[derive(Clone, Debug, Error, PartialEq, Eq)]
 #[expect(missing_docs, reason = "the messages describe the variants and their fields")]
 pub enum LogError {
-    /// The disk failed. Nothing is retried: stop the node. A restart recovers what is durable.
+    /// The disk failed. The operation is not retried, and the node must stop. A restart recovers
+    /// all durable data.
     #[error("the log has stopped: {0}")]
     Disk(#[from] DiskError),
     #[error("the log has stopped after an earlier write or sync failed: restart the node")]
     Poisoned,
-    /// A record is too long; nothing was appended.
+    /// A record exceeds the maximum size. Nothing was appended.
     #[error(
         "the record of {slot} is {bytes} bytes, above storage.record_bytes_max {max}: raise it or \
          lower limits.value_bytes"
     )]
     RecordTooLong { slot: Slot, bytes: u64, max: u32 },
-    /// The memory for durability `memory` is full; nothing was appended.
+    /// The memory limit of durability mode `memory` has been reached. Nothing was appended.
     #[error(
         "{bytes} bytes of payload are above storage.memory_bytes_max {max}: raise it or use \
          durability `sync`"

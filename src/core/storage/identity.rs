@@ -12,22 +12,22 @@ use super::readable;
 use super::record::Binding;
 use crate::types::{Durability, NodeId};
 
-/// The contents of an identity file.
+/// The contents of the identity file, which records the owner of a data directory.
 #[derive(Clone, Copy, Debug, PartialEq, Eq)]
 pub struct Identity {
-    /// Number of the cluster.
+    /// The cluster id.
     pub cluster: u64,
     /// Id of the node.
     pub node: NodeId,
-    /// The weakest durability with which the data was written.
+    /// The weakest durability mode with which the data was written.
     pub durability: Durability,
-    /// Random name of the directory (rule 12).
+    /// The random identifier of the data directory (rule 12).
     pub incarnation: u64,
-    /// Number of starts so far.
+    /// Number of times that a node has started with this directory.
     pub boot: u64,
-    /// The boot of the machine at the last start; `None` if unknown.
+    /// The machine's boot identifier at the last start, or `None` if it is unknown.
     pub machine_boot: Option<u64>,
-    /// True if the directory has a log.
+    /// Whether the directory contains a log.
     pub is_used: bool,
 }
 

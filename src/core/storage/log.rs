@@ -30,19 +30,19 @@ pub(super) enum Backing<D> {
     Memory { log: MemoryLog, disk: D },
 }
 
-/// The space that a log uses. With durability `memory`, only payload and slots are counted.
+/// The space usage of a log. With durability `memory`, only payload bytes and slots are counted.
 #[derive(Clone, Copy, Debug, Default, PartialEq, Eq, Serialize, Deserialize)]
 #[serde(default)]
 pub struct LogUsage {
     /// Shard bytes of the latest value of each slot.
     pub payload_bytes: u64,
-    /// Size of the records that hold them, with headers and padding.
+    /// Size of the records that hold those shards, including headers and padding.
     pub record_bytes: u64,
     /// Size of the records of index snapshots that are still needed.
     pub snapshot_bytes: u64,
-    /// Size of all other records.
+    /// Size of all other records, which compaction can reclaim.
     pub dead_bytes: u64,
-    /// Total length of the segment files, the spare one included.
+    /// Total size of the segment files, including the spare file.
     pub allocated_bytes: u64,
     /// Number of segments.
     pub segments: u64,
@@ -52,17 +52,20 @@ pub struct LogUsage {
     pub index_bytes: u64,
     /// Bytes written to the disk since the log was opened.
     pub bytes_written: u64,
-    /// Syncs since the log was opened, those of new segments included.
+    /// Number of syncs since the log was opened, including those for new segments.
     pub syncs: u64,
 }
 
 impl<D: Disk> Log<D> {
-    /// Opens the log behind `disk`. An empty directory becomes this node's, with the random name
-    /// `new_incarnation`. When this returns, the raised boot counter and everything recovered are
-    /// durable.
+    /// Opens the log on `disk` and recovers its contents.
+    ///
+    /// An empty directory is initialised for this node, with the random identifier
+    /// `new_incarnation`. When this returns, the incremented boot counter and all recovered data
+    /// are durable.
     ///
     /// # Errors
-    /// [`OpenError`]; a log of another node, cluster or version is not changed.
+    /// [`OpenError`] if the directory cannot be used. A log that belongs to another node, cluster
+    /// or format version is left unchanged.
     pub fn open(
         disk: D,
         options: LogOptions,
@@ -71,11 +74,11 @@ impl<D: Disk> Log<D> {
         Self::open_with(disk, options, new_incarnation, false)
     }
 
-    /// As [`Self::open`], but most slots up to the floor come as [`Recovered::settled`]. That is
-    /// all that a node needs of them, and takes a fraction of the memory.
+    /// Opens the log like [`Self::open`], but returns most slots up to the floor in the compact
+    /// form of [`Recovered::settled`]. This form suffices for a node and needs far less memory.
     ///
     /// # Errors
-    /// As [`Self::open`].
+    /// The same as for [`Self::open`].
     pub fn open_brief(
         disk: D,
         options: LogOptions,
@@ -114,12 +117,12 @@ impl<D: Disk> Log<D> {
         Ok((Self { backing: Backing::Disk(Box::new(log)), compacted_at: 0 }, recovered))
     }
 
-    /// Appends records, in order. They can be read at once and are durable after the next
+    /// Appends records in order. They are readable immediately, and durable after the next
     /// [`Self::sync`].
     ///
     /// # Errors
-    /// [`LogError::RecordTooLong`] and [`LogError::MemoryFull`] change nothing; after any other
-    /// error the log is poisoned.
+    /// [`LogError::RecordTooLong`] and [`LogError::MemoryFull`] leave the log unchanged. Any other
+    /// error poisons the log, so that later operations fail.
     pub fn append(&mut self, records: &[Record]) -> Result<(), LogError> {
         match &mut self.backing {
             Backing::Disk(log) => log.append(records),
@@ -127,11 +130,12 @@ impl<D: Disk> Log<D> {
         }
     }
 
-    /// Makes all appended records durable as the mode demands: `sync` waits for fdatasync, `os` for
-    /// the write, and `memory` for nothing.
+    /// Makes all appended records as durable as the durability mode requires.
+    ///
+    /// Mode `sync` waits for fdatasync, `os` waits for the write, and `memory` does not wait.
     ///
     /// # Errors
-    /// [`LogError`]; the log is then poisoned.
+    /// [`LogError`] on any failure. The log is then poisoned.
     pub fn sync(&mut self) -> Result<(), LogError> {
         match &mut self.backing {
             Backing::Disk(log) => log.sync(),
@@ -139,11 +143,11 @@ impl<D: Disk> Log<D> {
         }
     }
 
-    /// Makes all appended records durable whatever the mode, at a clean stop. The directory of a node
-    /// with durability `os` then outlives a restart of the machine.
+    /// Syncs all appended records at a clean shutdown, so that the data directory of a node with
+    /// durability `os` survives a reboot. In the other modes, this does nothing.
     ///
     /// # Errors
-    /// [`OpenError`]; the data is then as durable as before.
+    /// [`OpenError`] if the disk fails. The data then remains as durable as it was before the call.
     pub fn make_durable(&mut self) -> Result<(), OpenError> {
         let Backing::Disk(log) = &mut self.backing else { return Ok(()) };
         if log.options.durability != Durability::Os {
@@ -159,11 +163,11 @@ impl<D: Disk> Log<D> {
         Ok(())
     }
 
-    /// Writes all appended records without waiting until they are durable; [`Self::sync`] does
-    /// that.
+    /// Writes all appended records without waiting for them to become durable. Use [`Self::sync`]
+    /// to make them durable.
     ///
     /// # Errors
-    /// [`LogError`]; the log is then poisoned.
+    /// [`LogError`] on any failure. The log is then poisoned.
     pub fn flush(&mut self) -> Result<(), LogError> {
         match &mut self.backing {
             Backing::Disk(log) => log.flush_alive(),
@@ -171,12 +175,14 @@ impl<D: Disk> Log<D> {
         }
     }
 
-    /// Writes all appended records and begins to make them durable. Returns false if they already
-    /// are as durable as the mode demands. The log can be used meanwhile; what is appended then
-    /// needs another sync.
+    /// Writes all appended records and starts to sync them. Returns false if they are already as
+    /// durable as the durability mode requires.
+    ///
+    /// The log remains usable during the sync. Records that are appended in the meantime need
+    /// another sync.
     ///
     /// # Errors
-    /// [`LogError`]; the log is then poisoned.
+    /// [`LogError`] on any failure. The log is then poisoned.
     pub fn begin_sync(&mut self) -> Result<bool, LogError> {
         match &mut self.backing {
             Backing::Disk(log) => log.begin_sync(),
@@ -184,10 +190,11 @@ impl<D: Disk> Log<D> {
         }
     }
 
-    /// Waits for the sync that was begun, if it has not ended with its segment.
+    /// Waits for the sync that [`Self::begin_sync`] started, unless it already completed when its
+    /// segment was closed.
     ///
     /// # Errors
-    /// [`LogError`]; the log is then poisoned.
+    /// [`LogError`] on any failure. The log is then poisoned.
     pub fn end_sync(&mut self) -> Result<(), LogError> {
         match &mut self.backing {
             Backing::Disk(log) => log.end_sync(),
@@ -195,8 +202,8 @@ impl<D: Disk> Log<D> {
         }
     }
 
-    /// The latest value of a slot, with the union of its shards and their digests verified. `None`
-    /// if there is no value, or none of its records can be read.
+    /// Reads the latest value of `slot`, merging the shards of its records and verifying their
+    /// digests. Returns `None` if the slot has no value or none of its records is readable.
     ///
     /// # Errors
     /// [`LogError`] when the disk fails.
@@ -233,7 +240,7 @@ impl<D: Disk> Log<D> {
         }
     }
 
-    /// Announces a [`Self::read`] of `slot`, which then waits less for the disk, or not at all.
+    /// Prefetches `slot`, so that a later [`Self::read`] spends less time waiting for the disk.
     pub fn read_ahead(&mut self, slot: Slot) {
         match &mut self.backing {
             Backing::Disk(log) => log.read_ahead(slot),
@@ -241,8 +248,11 @@ impl<D: Disk> Log<D> {
         }
     }
 
-    /// One part (from 0) of the latest complete index snapshot, and the number of parts. `None` if
-    /// that snapshot is not of `slot`, or the part is damaged.
+    /// Reads one part of the latest complete index snapshot, and returns the total number of parts
+    /// and the data.
+    ///
+    /// Parts are numbered from 0. The result is `None` if that snapshot was not taken at `slot` or
+    /// if the part is corrupted.
     ///
     /// # Errors
     /// [`LogError`] when the disk fails.
@@ -257,7 +267,8 @@ impl<D: Disk> Log<D> {
         }
     }
 
-    /// As [`Self::reclaim`], without freeing any space: more slots follow.
+    /// Discards the values of `slots` like [`Self::reclaim`], but frees no space. Use this when
+    /// more slots are about to be discarded.
     ///
     /// # Errors
     /// [`LogError`] if the log is poisoned.
@@ -274,11 +285,13 @@ impl<D: Disk> Log<D> {
         }
     }
 
-    /// Drops the values of `slots`, all at or below `floor`, which a durable index snapshot covers
-    /// (rule 14). Their space is freed later. `is_sound`: no accepted slot is in doubt.
+    /// Discards the values of `slots`. Their space is freed later.
+    ///
+    /// All slots must be at or below `floor`, which a durable index snapshot must cover (rule 14).
+    /// `is_sound` indicates that no accepted slot is affected by unrepaired corruption.
     ///
     /// # Errors
-    /// [`LogError`]; the log is then poisoned.
+    /// [`LogError`] on any failure. The log is then poisoned.
     ///
     /// # Panics
     /// If a slot is above the floor.
@@ -292,13 +305,14 @@ impl<D: Disk> Log<D> {
         }
     }
 
-    /// Moves live records together if the log exceeds `space_multiple` times its live size, and
-    /// examines about `budget_bytes` for that. The next call moves what this one has found. Moved
-    /// records are appended, and need a sync like any other. Returns the number of bytes examined; 0
-    /// if there is nothing to do.
+    /// Performs one step of compaction if the log exceeds `space_multiple` times the size of its
+    /// live records. Returns the number of bytes examined, or 0 if there is nothing to do.
+    ///
+    /// Each call examines about `budget_bytes`, and the next call moves the live records that it
+    /// found. Moved records are appended to the log and need a sync like any other record.
     ///
     /// # Errors
-    /// [`LogError`]; the log is then poisoned.
+    /// [`LogError`] on any failure. The log is then poisoned.
     pub fn compact(&mut self, budget_bytes: u64) -> Result<u64, LogError> {
         match &mut self.backing {
             Backing::Disk(log) => log.compact(budget_bytes),
@@ -306,11 +320,11 @@ impl<D: Disk> Log<D> {
         }
     }
 
-    /// Calls [`Self::compact`] so that it frees a little more than was appended since the last
-    /// call. A log above its size bound thus returns to it while it is written.
+    /// Calls [`Self::compact`] with a budget slightly above the amount written since the last call.
+    /// A log that exceeds its size limit therefore shrinks back to it even under continuous writes.
     ///
     /// # Errors
-    /// [`LogError`]; the log is then poisoned.
+    /// [`LogError`] on any failure. The log is then poisoned.
     pub fn compact_in_step(&mut self) -> Result<u64, LogError> {
         let Backing::Disk(log) = &self.backing else { return Ok(0) };
         // Copies count as written, because examining their originals freed nothing.
@@ -320,7 +334,7 @@ impl<D: Disk> Log<D> {
         self.compact(budget.clamp(COMPACT_BYTES_MIN, COMPACT_BYTES_MAX))
     }
 
-    /// The space that the log uses.
+    /// Returns the space usage of the log.
     #[must_use]
     pub fn usage(&self) -> LogUsage {
         match &self.backing {
@@ -329,9 +343,11 @@ impl<D: Disk> Log<D> {
         }
     }
 
-    /// True if there is too little space to accept new values. A disk must have `reserve_bytes`
-    /// free, and room for another index snapshot beside the present one. `None` if the free space
-    /// is unknown. If space is short, the spare file is deleted first.
+    /// Returns whether there is too little space to accept new values, or `None` if the free space
+    /// is unknown.
+    ///
+    /// The disk must have `reserve_bytes` free, plus room for another index snapshot in addition to
+    /// the current snapshot. If space is short, the spare file is deleted first.
     ///
     /// # Errors
     /// [`DiskError`] when the free space cannot be read.
@@ -346,7 +362,7 @@ impl<D: Disk> Log<D> {
         }
     }
 
-    /// The disk, for its counters and injected faults.
+    /// Returns the underlying disk, for reading its counters or injecting faults.
     pub fn disk_mut(&mut self) -> &mut D {
         match &mut self.backing {
             Backing::Disk(log) => &mut log.disk,
@@ -354,7 +370,7 @@ impl<D: Disk> Log<D> {
         }
     }
 
-    /// Returns the disk; unsynced data stays as it is.
+    /// Consumes the log and returns the underlying disk, without syncing.
     #[must_use]
     pub fn into_disk(self) -> D {
         match self.backing {
@@ -363,7 +379,10 @@ impl<D: Disk> Log<D> {
         }
     }
 
-    /// Panics if an invariant is broken.
+    /// Checks the internal invariants.
+    ///
+    /// # Panics
+    /// If an invariant is violated.
     pub fn check_invariants(&self) {
         match &self.backing {
             Backing::Disk(log) => log.check_invariants(),
@@ -379,7 +398,8 @@ impl<D: Disk> Log<D> {
     }
 }
 
-/// The owner of a data directory; `None` if it is empty. Changes nothing.
+/// Reads the identity of a data directory without modifying it. Returns `None` if the directory is
+/// empty.
 ///
 /// # Errors
 /// [`OpenError`] when the identity cannot be read.

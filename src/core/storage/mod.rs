@@ -1,10 +1,13 @@
-//! The durable log: the acceptor's state and the shards of values.
+//! The durable log, which stores the acceptor's state and the shards of values.
 //!
-//! Each node has one log over a small [`Disk`]: real files, or a simulated disk that can lose
-//! power. The log consists of segments of checksummed records. One sync covers all waiting records,
-//! and recovery distinguishes a torn tail from damage. The space of dropped slots is freed: dead
-//! segments are deleted or overwritten, and the emptiest ones are emptied by copying their live
-//! records. The log does not know what the records mean.
+//! Each node has one log on top of the [`Disk`] interface, which is implemented by real files and
+//! by a simulated disk that can lose power. The log consists of segments of checksummed records.
+//! One sync covers all pending records (group commit), and recovery distinguishes a torn write at
+//! the tail from corruption.
+//!
+//! The log reclaims the space of discarded slots. Segments without live records are deleted or
+//! recycled, and compaction copies the live records out of the emptiest segments. The log contains
+//! no protocol logic.
 
 mod disk;
 mod doubts;

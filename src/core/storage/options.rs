@@ -3,8 +3,10 @@
 use crate::types::{Durability, NodeId};
 use serde::{Deserialize, Serialize};
 
-/// Settings of a log. The sizes come from the `[storage]` table of the cluster file; the program
-/// sets the owner and the durability.
+/// The settings of a log.
+///
+/// The sizes come from the `[storage]` table of the cluster file. The caller sets the cluster, the
+/// node and the durability mode.
 #[derive(Clone, Debug, PartialEq, Serialize, Deserialize)]
 #[serde(deny_unknown_fields, default)]
 pub struct LogOptions {
@@ -14,22 +16,22 @@ pub struct LogOptions {
     /// The node that the data belongs to.
     #[serde(skip, default = "no_node")]
     pub node: NodeId,
-    /// When an appended record counts as durable.
+    /// The durability mode, which determines when an appended record counts as durable.
     #[serde(skip)]
     pub durability: Durability,
-    /// Greatest length of a segment file, from 64 KiB to 1 GiB. Segments grow with the log up to
-    /// it. A longer record gets its own segment.
+    /// Maximum size of a segment file, from 64 KiB to 1 GiB. Segments grow with the log up to this
+    /// size. A larger record gets a segment of its own.
     pub segment_bytes: u32,
-    /// Longest record (all shards of one append of one slot).
+    /// Maximum size of a record, which holds all shards that are appended together for one slot.
     pub record_bytes_max: u32,
-    /// Appended bytes that are collected for one write call.
+    /// Size of the buffer that batches appended records into one write call.
     pub write_buffer_bytes: usize,
-    /// Bytes per read during recovery.
+    /// Size of each read during recovery.
     pub scan_bytes: usize,
-    /// Live records are moved together when the log exceeds this multiple of their size by more
-    /// than a segment. From 1.2 to 100.
+    /// The compaction threshold, from 1.2 to 100. Compaction starts when the log exceeds this
+    /// multiple of the size of its live records by more than one segment.
     pub space_multiple: f64,
-    /// Most payload bytes for durability `memory`.
+    /// Maximum payload bytes stored with durability `memory`.
     pub memory_bytes_max: u64,
 }
 
@@ -50,7 +52,8 @@ impl Default for LogOptions {
 }
 
 impl LogOptions {
-    /// The first impossible size, with the possible range; `None` if all are valid.
+    /// Validates the settings. Returns a message that names the first invalid setting and its valid
+    /// range, or `None` if all are valid.
     #[must_use]
     pub fn problem(&self) -> Option<String> {
         if !(SEGMENT_BYTES_MIN..=SEGMENT_BYTES_MAX).contains(&self.segment_bytes) {

@@ -16,24 +16,24 @@ use std::collections::BTreeMap;
 use std::rc::Rc;
 use xxhash_rust::xxh3::xxh3_64_with_seed;
 
-/// A simulated disk; clones are handles to the same one.
+/// A simulated disk with fault injection. Clones are handles to the same disk.
 #[derive(Clone, Debug, Default)]
 pub struct SimDisk(Rc<RefCell<State>>);
 
 /// The counters of a simulated disk since its creation.
 #[derive(Clone, Copy, Debug, Default, PartialEq, Eq)]
 pub struct DiskStats {
-    /// Bytes written, replaced files included.
+    /// Number of bytes written, including those of replaced files.
     pub bytes_written: u64,
     /// Number of write calls.
     pub writes: u64,
-    /// Number of syncs, creations and replacements included.
+    /// Number of syncs, including file creations and replacements.
     pub syncs: u64,
-    /// Unsynced writes that survived power cuts completely.
+    /// Number of unsynced writes that survived a power cut intact.
     pub writes_kept: u64,
-    /// Unsynced writes that were lost completely in power cuts.
+    /// Number of unsynced writes that were lost entirely in a power cut.
     pub writes_lost: u64,
-    /// Unsynced writes of which only some sectors survived power cuts.
+    /// Number of unsynced writes of which only some sectors survived a power cut.
     pub writes_torn: u64,
 }
 
@@ -73,40 +73,41 @@ struct Trip {
     partly: Option<(TripKind, Rng)>,
 }
 
-/// Why a disk fails during an operation.
+/// The kind of fault that interrupts a disk operation.
 #[derive(Clone, Copy, Debug, PartialEq, Eq)]
 pub enum TripKind {
-    /// The machine or process ends: the operation may be executed in part, completely, or not at
-    /// all.
+    /// The machine or process crashes. The operation may be executed partially, completely or not
+    /// at all.
     Death,
-    /// The device fails. After a failed sync, the operating system treats the written data as
-    /// clean: a reader may see it, but no later sync writes it (rule 9).
+    /// The device reports an error. After a failed sync, the operating system marks the written
+    /// pages as clean. Readers may still see the data, but no later sync persists it (rule 9).
     Error,
 }
 
 impl SimDisk {
-    /// An empty disk of unlimited size.
+    /// Creates an empty disk of unlimited size.
     #[must_use]
     pub fn new() -> Self {
         Self::default()
     }
 
-    /// An independent copy of the disk.
+    /// Returns an independent copy of the disk.
     #[must_use]
     pub fn duplicate(&self) -> Self {
         Self(Rc::new(RefCell::new(self.0.borrow().clone())))
     }
 
-    /// Simulates the death of the process: what it wrote stays in the operating system's cache.
-    /// Ends the faults of [`Self::fail_after`] and [`Self::trip_after`].
+    /// Simulates a process crash, in which written data remains in the operating system's cache.
+    /// Clears the faults injected by [`Self::fail_after`] and [`Self::trip_after`].
     pub fn crash(&mut self, _rng: &mut Rng) {
         let mut state = self.0.borrow_mut();
         state.untrip();
         state.syncing = None;
     }
 
-    /// Simulates a power cut: each unsynced write independently survives, is lost, or tears at
-    /// sectors. Ends the faults of [`Self::fail_after`] and [`Self::trip_after`].
+    /// Simulates a power cut, in which each unsynced write independently survives, is lost or is
+    /// torn at sector boundaries. Clears the faults injected by [`Self::fail_after`] and
+    /// [`Self::trip_after`].
     pub fn power_cut(&mut self, rng: &mut Rng) {
         let mut state = self.0.borrow_mut();
         state.untrip();
@@ -118,8 +119,8 @@ impl SimDisk {
         }
     }
 
-    /// Flips one bit of durable data in a file whose name starts with `prefix`. Returns false if
-    /// there is none. No counter changes.
+    /// Flips one bit of durable data in a file whose name starts with `prefix`. Returns false if no
+    /// such file contains data. The counters are not affected.
     pub fn corrupt(&mut self, prefix: &str, rng: &mut Rng) -> bool {
         let mut state = self.0.borrow_mut();
         let mut files: Vec<&mut File> = state
@@ -138,14 +139,16 @@ impl SimDisk {
         true
     }
 
-    /// Flips the bits of `mask` in one byte of a file. Returns false beyond its written bytes.
+    /// Flips the bits of `mask` in one byte of a file. Returns false if `offset` is beyond the
+    /// written data.
     pub fn corrupt_at(&mut self, name: &str, offset: u64, mask: u8) -> bool {
         let mut state = self.0.borrow_mut();
         let byte = state.files.get_mut(name).and_then(|f| f.contents.get_mut(index(offset)));
         byte.map(|byte| *byte ^= mask).is_some()
     }
 
-    /// Copies `bytes` of `name` from one place to another, as a misdirected write would.
+    /// Simulates a misdirected write by copying `bytes` bytes of `name` from offset `from` to
+    /// offset `to`.
     pub fn misdirect(&mut self, name: &str, from: u64, to: u64, bytes: usize) {
         let mut state = self.0.borrow_mut();
         if let Some(file) = state.files.get_mut(name) {
@@ -154,24 +157,26 @@ impl SimDisk {
         }
     }
 
-    /// Makes every operation after the next `operations` fail, until a crash or a power cut.
+    /// Lets the next `operations` operations succeed and makes all later operations fail, until a
+    /// crash or a power cut.
     pub fn fail_after(&mut self, operations: u64) {
         let trip = Trip { operations_left: operations, partly: None };
         self.0.borrow_mut().trip = Some(trip);
     }
 
-    /// Like [`Self::fail_after`], but the first failing operation may be executed in part.
+    /// Injects a fault like [`Self::fail_after`], except that the first failing operation may be
+    /// executed partially.
     pub fn trip_after(&mut self, operations: u64, kind: TripKind, rng: Rng) {
         let trip = Trip { operations_left: operations, partly: Some((kind, rng)) };
         self.0.borrow_mut().trip = Some(trip);
     }
 
-    /// Makes every read fail, or none.
+    /// Sets whether all reads fail.
     pub fn set_unreadable(&mut self, is_unreadable: bool) {
         self.0.borrow_mut().is_unreadable = is_unreadable;
     }
 
-    /// The number of bytes that all reads have returned.
+    /// Returns the total number of bytes read.
     #[must_use]
     pub fn bytes_read(&self) -> u64 {
         self.0.borrow().bytes_read
@@ -189,32 +194,33 @@ impl SimDisk {
         std::mem::take(&mut self.0.borrow_mut().accesses)
     }
 
-    /// True if every read fails.
+    /// Returns true if all reads fail.
     #[must_use]
     pub fn is_unreadable(&self) -> bool {
         self.0.borrow().is_unreadable
     }
 
-    /// Makes `[offset, offset + bytes)` of a file unreadable for ever. Writes there succeed.
+    /// Makes `[offset, offset + bytes)` of a file permanently unreadable. Writes to that range
+    /// still succeed.
     pub fn lose_sectors(&mut self, name: &str, offset: u64, bytes: usize) {
         if let Some(file) = self.0.borrow_mut().files.get_mut(name) {
             file.unreadable.push(index(offset)..index(offset) + bytes);
         }
     }
 
-    /// True if an operation has failed because of [`Self::fail_after`] or [`Self::trip_after`].
+    /// Returns true if an operation has failed because of [`Self::fail_after`] or
+    /// [`Self::trip_after`].
     #[must_use]
     pub fn has_tripped(&self) -> bool {
         self.0.borrow().has_tripped
     }
 
-    /// Ends the faults of [`Self::fail_after`] and [`Self::trip_after`].
+    /// Clears the faults injected by [`Self::fail_after`] and [`Self::trip_after`].
     pub fn untrip(&mut self) {
         self.0.borrow_mut().untrip();
     }
 
-    /// Overwrites `bytes` of `name` from `offset` with zeroes, durably, as if they had never been
-    /// written.
+    /// Simulates a lost write by durably zeroing `bytes` bytes of `name`, starting at `offset`.
     pub fn lose(&mut self, name: &str, offset: u64, bytes: usize) {
         if let Some(file) = self.0.borrow_mut().files.get_mut(name) {
             file.write(index(offset), &vec![0; bytes]);
@@ -228,7 +234,8 @@ impl SimDisk {
         state.release(files.values().map(|file| file.bytes).sum());
     }
 
-    /// An independent copy with the data that certainly survives a power cut.
+    /// Returns an independent copy that contains only the data that is certain to survive a power
+    /// cut.
     #[must_use]
     pub fn durable(&self) -> Self {
         let mut state = self.0.borrow().clone();
@@ -241,18 +248,18 @@ impl SimDisk {
         Self(Rc::new(RefCell::new(state)))
     }
 
-    /// True if a power cut would change nothing.
+    /// Returns true if there are no unsynced writes.
     #[must_use]
     pub fn is_synced(&self) -> bool {
         self.0.borrow().files.values().all(|file| file.unsynced.is_empty())
     }
 
-    /// Limits the space that can still be reserved.
+    /// Sets the remaining free space. `None` means unlimited.
     pub fn set_free_bytes(&mut self, bytes: Option<u64>) {
         self.0.borrow_mut().free_bytes = bytes;
     }
 
-    /// The counters since its creation.
+    /// Returns the counters accumulated since the disk was created.
     #[must_use]
     pub fn stats(&self) -> DiskStats {
         self.0.borrow().stats
@@ -265,7 +272,7 @@ impl SimDisk {
         *self.0.borrow_mut().written_digest.get_or_insert(0)
     }
 
-    /// Size of the files' contents in memory.
+    /// Returns the memory that the file contents occupy, in bytes.
     #[must_use]
     pub fn memory_bytes(&self) -> usize {
         let state = self.0.borrow();

@@ -7,20 +7,22 @@ use crate::time::Duration;
 use crate::types::NodeId;
 use serde::{Deserialize, Serialize};
 
-/// The slow disks of a cluster: `slow_syncs` in the `[storage]` table of its file.
+/// The emulated slow disks of a cluster: `slow_syncs` in the `[storage]` table of the cluster file.
 #[derive(Clone, Debug, Default, PartialEq, Serialize, Deserialize)]
 #[serde(deny_unknown_fields, default)]
 pub struct SlowSyncs {
-    /// Added to every sync of a node, by node id. A node without a number has no delay.
+    /// The delay in milliseconds that is added to every sync, indexed by node id. Nodes without an
+    /// entry have no delay.
     pub node_delays_ms: Vec<f64>,
-    /// Share of long syncs on every node, in percent.
+    /// The percentage of syncs on every node that incur the additional delay `tail_ms`.
     pub tail_percent: f64,
-    /// Added to each long sync.
+    /// The additional delay of those syncs in milliseconds.
     pub tail_ms: f64,
 }
 
 impl SlowSyncs {
-    /// The first impossible value, with the possible range; `None` if all are valid.
+    /// Validates the settings. Returns a message that names the first invalid setting and its valid
+    /// range, or `None` if all are valid.
     #[must_use]
     pub fn problem(&self) -> Option<String> {
         if !(0.0..=100.0).contains(&self.tail_percent) {
@@ -32,7 +34,7 @@ impl SlowSyncs {
         Some(format!("{name} {delay} must be 0 to {DELAY_MS_MAX}"))
     }
 
-    /// The delays of one node. `seed` decides which syncs are long.
+    /// Returns the delay generator for `node`. `seed` determines which syncs incur the tail delay.
     #[must_use]
     pub fn of_node(&self, node: NodeId, seed: u64) -> SyncDelays {
         let delay_ms = self.node_delays_ms.get(usize::from(node.0)).copied().unwrap_or(0.0);
@@ -45,7 +47,7 @@ impl SlowSyncs {
     }
 }
 
-/// How much longer the syncs of one node take, one after the other.
+/// A generator of the delays that are added to the successive syncs of one node.
 #[derive(Clone, Debug)]
 pub struct SyncDelays {
     each: Duration,
@@ -55,7 +57,7 @@ pub struct SyncDelays {
 }
 
 impl SyncDelays {
-    /// The delay of the next sync.
+    /// Returns the delay of the next sync.
     pub fn draw(&mut self) -> Duration {
         if self.rng.chance(self.tail_share) { self.each + self.tail } else { self.each }
     }

@@ -3,80 +3,85 @@
 use crate::types::{Ballot, Bytes, NodeId, Shard, ShardSet, Slot, ValueMeta};
 use std::collections::BTreeMap;
 
-/// Everything that a node's log holds at the start.
+/// The state that is recovered from a node's log at startup.
 #[derive(Clone, Debug, Default, PartialEq, Eq)]
 pub struct Recovered {
-    /// Number of starts of this data directory, this one included.
+    /// Number of times that a node has started with this data directory, including the current
+    /// start.
     pub boot: u64,
-    /// Random name given to the data directory at its creation (rule 12).
+    /// The random identifier assigned to the data directory at its creation (rule 12).
     pub incarnation: u64,
     /// The highest promised ballot.
     pub promised: Ballot,
-    /// Every slot up to this one is chosen, and its chosen value is stored here or covered by
-    /// `index`.
+    /// The slot up to which every slot is chosen, with its chosen value either stored in this log
+    /// or covered by `index`.
     pub chosen: Slot,
-    /// Up to this slot, records may be gone, and older ones of other values may remain.
+    /// The slot up to which records may have been discarded. Stale records of other values may
+    /// remain in that range.
     pub floor: Slot,
     /// The latest index snapshot, if it is complete and not below `floor`. If there is a floor but
-    /// no snapshot, the node has lost its state, but not its promises or its accepted slots above
-    /// the floor.
+    /// no snapshot, the node has lost its key-value state but retains its promises and its accepted
+    /// slots above the floor.
     pub index: Option<IndexSnapshot>,
-    /// The latest value per slot, slots ascending.
+    /// The latest value of each slot, in slot order.
     pub entries: Vec<RecoveredEntry>,
-    /// What [`Log::open_brief`](super::Log::open_brief) leaves out of `entries`: the first slots,
-    /// ascending, none of them above `floor`.
+    /// The leading slots that [`Log::open_brief`](super::Log::open_brief) omits from `entries`, in
+    /// slot order. All are at or below `floor`.
     pub settled: Vec<SettledEntry>,
-    /// Slots with a damaged record: "accepted, faulty" (rule 13).
+    /// The slots that have a corrupted record, which the protocol treats as "accepted, faulty"
+    /// (rule 13).
     pub faulty: Vec<Slot>,
-    /// True if damaged records have unknown slots that nothing bounds: every slot above `chosen` is
-    /// then faulty.
+    /// Whether the log has corrupted records whose slots cannot be determined. If so, every slot
+    /// above `chosen` is faulty.
     pub unknown_damage: bool,
-    /// The bounds of that damage, if known.
+    /// The bounds on the slots and rounds of those records, if known.
     pub doubt: Option<DoubtBounds>,
-    /// The incarnation of each peer at the first contact.
+    /// The incarnation of each peer, as recorded at first contact.
     pub peers: BTreeMap<NodeId, u64>,
 }
 
-/// The bounds of a doubt in all open slots, from the start that found the damage. Later starts do not
-/// change them.
+/// Bounds on the records that were lost to corruption when their slots are unknown.
+///
+/// The bounds are set at the startup that detects the corruption, and later restarts do not change
+/// them.
 #[derive(Clone, Copy, Debug, PartialEq, Eq)]
 pub struct DoubtBounds {
-    /// The highest slot that was accepted or known to be chosen when the damage was found. A lost
-    /// record was of a slot not far above it.
+    /// The highest slot that was accepted or known to be chosen when the corruption was detected.
+    /// No lost record belongs to a slot far above it.
     pub near: Slot,
-    /// No lost record was accepted in a later round.
+    /// The highest ballot round in which a lost record can have been accepted.
     pub round: u64,
 }
 
-/// An index snapshot, as it was given to the log.
+/// An index snapshot, exactly as it was appended to the log.
 #[derive(Clone, Debug, PartialEq, Eq)]
 pub struct IndexSnapshot {
-    /// The last slot that it covers.
+    /// The last slot that the snapshot covers.
     pub slot: Slot,
-    /// All parts, one after the other.
+    /// The concatenated parts of the snapshot.
     pub bytes: Bytes,
 }
 
-/// A recovered slot, without the bytes of its shards.
+/// A recovered slot, without the contents of its shards.
 #[derive(Clone, Debug, PartialEq, Eq)]
 pub struct RecoveredEntry {
     /// The ballot at which the value was accepted.
     pub ballot: Ballot,
     /// The accepted value, without its payload.
     pub meta: ValueMeta,
-    /// The recorded shards. Their bytes are verified when they are read.
+    /// The indexes of the stored shards. Their contents are verified when they are read.
     pub shards: ShardSet,
 }
 
-/// What a node needs of a recovered slot that it will not apply again: enough to compare it with an
-/// index snapshot.
+/// A summary of a recovered slot that will not be applied again. It suffices to compare the slot
+/// with an index snapshot.
 #[derive(Clone, Copy, Debug, PartialEq, Eq)]
 pub struct SettledEntry {
     /// The slot of the value.
     pub slot: Slot,
-    /// The length of its payload.
+    /// The length of the payload in bytes.
     pub payload_bytes: u32,
-    /// Its [`ValueMeta::fingerprint`].
+    /// The value's [`ValueMeta::fingerprint`].
     pub fingerprint: u32,
 }
 
@@ -97,8 +102,8 @@ pub struct StoredValue {
     pub ballot: Ballot,
     /// The accepted value, without its payload.
     pub meta: ValueMeta,
-    /// Shards with correct digests, indexes ascending.
+    /// The shards whose digests are correct, in index order.
     pub shards: Vec<Shard>,
-    /// Recorded shards whose bytes are damaged or gone.
+    /// The indexes of the stored shards that are corrupted or missing.
     pub damaged: ShardSet,
 }

@@ -14,33 +14,35 @@ use super::sim_disk::SimDisk;
 use crate::types::Slot;
 use std::collections::BTreeMap;
 
-/// A stored record.
+/// The location and role of a record on a simulated disk.
 #[derive(Clone, Debug, PartialEq, Eq)]
 pub struct StoredRecord {
-    /// Name of its file.
+    /// The name of the file that contains the record.
     pub file: String,
-    /// Number of its segment.
+    /// The number of the segment that contains the record.
     pub segment: u32,
-    /// Its offset in the file.
+    /// The offset of the record in the file, in bytes.
     pub offset: u64,
-    /// Its length in bytes.
+    /// The length of the record in bytes.
     pub bytes: u64,
-    /// The slot of an accepted value; `None` for a record that is stored twice or is dispensable.
+    /// The slot of the accepted value, or `None` for a record that is stored twice or is
+    /// dispensable.
     pub slot: Option<Slot>,
-    /// True for a part of an index snapshot. Without it the node may lose its state.
+    /// Whether the record is part of an index snapshot. Losing such a record may cost the node its
+    /// key-value state.
     pub is_index: bool,
-    /// The last slot known to be chosen before this record. If the prefix of the record is damaged,
-    /// every slot above is in doubt.
+    /// The last slot known to be chosen before this record. If the record's prefix is corrupted,
+    /// the node cannot trust any higher slot.
     pub chosen_before: Slot,
 }
 
 impl StoredRecord {
-    /// Length of the prefix, without which a record cannot be recognized.
+    /// The length in bytes of the record prefix, without which a record cannot be recognised.
     pub const START_BYTES: u64 = PREFIX_BYTES as u64;
 }
 
-/// The records of the log on `disk` that may be damaged, in the order of writing. Empty if there is
-/// no log that a start would read.
+/// Returns the records on `disk` that a test may corrupt, in the order in which they were written.
+/// The result is empty if the disk has no recoverable log.
 #[must_use]
 pub fn survey(disk: &SimDisk, options: &LogOptions) -> Vec<StoredRecord> {
     let mut disk = disk.durable();

@@ -10,67 +10,76 @@ use std::time::Duration;
 pub(super) const ETHERNET_BYTES: usize = 1472;
 pub(super) const USUAL_MAX_WINDOW_BYTES: usize = 32 << 20;
 
-/// The transport's settings. The defaults suit loopback and a local network.
+/// The settings of the transport. The defaults suit loopback and local networks.
 #[derive(Clone, Debug, PartialEq, Serialize, Deserialize)]
 #[serde(deny_unknown_fields, default)]
 #[cfg_attr(feature = "schema", derive(schemars::JsonSchema))]
 pub struct TransportConfig {
-    /// Number of the cluster. Datagrams of other clusters count as garbage.
+    /// Cluster id. Datagrams from other clusters are discarded as invalid.
     pub cluster_id: u64,
-    /// UDP payload of a full datagram: 1472 on Ethernet, at most 65507. Eight of the default size
-    /// fill a batch.
+    /// Maximum UDP payload of a datagram in bytes: 1472 on Ethernet, and at most 65507. Eight
+    /// datagrams of the default size fill one batch.
     pub datagram_bytes: usize,
-    /// Longest message, in either direction.
+    /// Maximum size of a message that is sent or received.
     pub max_message_bytes: usize,
-    /// Most peers for which state is kept.
+    /// Maximum number of peers (nodes and clients) for which connection state is kept.
     pub max_peers: usize,
-    /// Most unacknowledged and queued message bytes per peer.
+    /// Maximum bytes of queued and unacknowledged messages per peer.
     pub max_send_bytes_per_peer: usize,
-    /// The same for all peers together. A peer with a short queue may always send.
+    /// Maximum bytes of queued and unacknowledged messages across all peers. A peer with a short
+    /// queue is exempt from this limit.
     pub max_send_bytes: usize,
-    /// Most unacknowledged and queued messages per peer.
+    /// Maximum number of queued and unacknowledged messages per peer.
     pub max_messages_per_peer: usize,
-    /// Most bytes of incomplete messages from one peer: the receive window that it is told.
+    /// Maximum bytes of partially received messages from one peer. This is the largest receive
+    /// window that is advertised to the peer.
     pub max_reassembly_bytes_per_peer: usize,
-    /// Most bytes of incomplete messages from all peers.
+    /// Maximum bytes of partially received messages across all peers.
     pub max_reassembly_bytes: usize,
-    /// Most bytes of complete messages that wait to be processed. Beyond that, datagrams are
-    /// dropped without an acknowledgement.
+    /// Maximum bytes of received messages that await processing. Above this limit, incoming
+    /// datagrams are dropped without acknowledgement.
     pub max_event_bytes: usize,
-    /// Most ranges in an acknowledgement.
+    /// Maximum number of packet ranges in one acknowledgement.
     pub max_ack_ranges: usize,
-    /// Most ranges in a received set (packets, message ids, bytes of one message).
+    /// Maximum number of disjoint ranges with which a receiver tracks a peer's packets, its message
+    /// ids, or the received bytes of one message.
     pub max_tracked_ranges: usize,
-    /// Most challenges, responses and hellos that wait to be sent.
+    /// Maximum number of queued connection setup datagrams (hellos, challenges and responses).
     pub max_control_datagrams: usize,
-    /// Initial congestion window, in datagrams of at most Ethernet's size.
+    /// Initial congestion window in datagrams, each counted as at most 1472 bytes.
     pub initial_window_datagrams: usize,
-    /// Smallest congestion window that random loss can cause, in such datagrams.
+    /// Minimum to which random packet loss can reduce the congestion window, in the same unit as
+    /// `initial_window_datagrams`.
     pub min_window_datagrams: usize,
-    /// Largest congestion window. With the default, a window also stays within 2 MiB for each
-    /// millisecond of the round trip, but may always reach 4 MiB.
+    /// Maximum congestion window. With the default value, the window is also limited to 2 MiB per
+    /// millisecond of round-trip time or 4 MiB, whichever is larger.
     pub max_window_bytes: usize,
-    /// Longest time for which an acknowledgement waits for data to carry it.
+    /// Maximum time for which an acknowledgement is delayed so that it can be piggybacked on
+    /// outgoing data.
     pub ack_delay_us: u64,
-    /// The same for short messages on a path that has long lost nothing; 0 for no longer wait. The
-    /// next loss can be repaired that much later. At most half of `max_pto_us` is used.
+    /// Maximum acknowledgement delay for short messages on a path without recent packet loss,
+    /// capped at half of `max_pto_us`. Recovery from the next loss can take this much longer. With
+    /// 0, `ack_delay_us` applies.
     pub lossless_ack_delay_us: u64,
-    /// Assumed round trip before the first measurement.
+    /// Round-trip time that is assumed until the first measurement.
     pub initial_rtt_us: u64,
-    /// Shortest retransmission timeout.
+    /// Minimum retransmission timeout (probe timeout, PTO).
     pub min_pto_us: u64,
-    /// Longest retransmission timeout: the pace at which an unreachable peer is tried.
+    /// Maximum retransmission timeout, and thus the retry interval for an unreachable peer. It is
+    /// raised to twice the round-trip time if that is longer.
     pub max_pto_us: u64,
-    /// Round trip below which packets are not paced.
+    /// Round-trip time below which packet pacing is disabled.
     pub pacing_min_rtt_us: u64,
-    /// Timeouts in a row after which a peer may be `Unreachable`.
+    /// Minimum number of consecutive retransmission timeouts before a peer is considered
+    /// unreachable. The condition of `unreachable_ms` must also hold.
     pub unreachable_after_ptos: u32,
-    /// A peer is `Unreachable` only if it has also acknowledged nothing new for this long.
+    /// Minimum time without a new acknowledgement before a peer is considered unreachable.
     pub unreachable_ms: u64,
-    /// Messages are dropped if nothing was acknowledged for this long.
+    /// Time without an acknowledgement after which the messages queued for a peer are discarded.
     pub give_up_ms: u64,
-    /// The state of a silent peer is dropped after this time if nothing is queued for it. It must
-    /// be at least 2 x `give_up_ms`, and longer than the network can delay a datagram.
+    /// Idle time after which the connection state of a peer with no queued messages is discarded.
+    /// It must be at least twice `give_up_ms`, and longer than any delay of a datagram in the
+    /// network.
     pub idle_ms: u64,
 }
 

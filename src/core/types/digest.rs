@@ -8,8 +8,10 @@ use bytes::{BufMut as _, BytesMut};
 use serde::{Deserialize, Serialize};
 use std::sync::Arc;
 
-/// The digest of a payload (128 bits) or of a shard. A shard's has the length that its
-/// [`DigestKind`] defines, and uses the low bytes.
+/// The digest of a payload or a shard.
+///
+/// A payload digest has 128 bits. A shard digest has the length that its [`DigestKind`] defines,
+/// and occupies the low bytes.
 #[derive(Clone, Copy, Debug, Default, PartialEq, Eq, PartialOrd, Ord, Hash)]
 pub struct Digest(pub u128);
 
@@ -19,34 +21,34 @@ pub struct Digest(pub u128);
 )]
 #[serde(rename_all = "lowercase")]
 pub enum DigestKind {
-    /// XXH3, with 64 bits for a shard.
+    /// XXH3, with 128 bits for a payload and 64 bits for a shard.
     #[default]
     Xxh3,
-    /// The first 128 bits of BLAKE3. Finding other bytes for a given digest takes 2^128 tries.
-    /// Finding two values with the same digest takes 2^64, but helps only an attacker who writes
-    /// both.
+    /// The first 128 bits of BLAKE3. A second-preimage attack takes 2^128 attempts. Finding a
+    /// collision takes 2^64 attempts, but only helps an attacker who writes both values.
     Blake3,
 }
 
-/// How the bytes of a value and of its shards are verified.
+/// The integrity protection of a value and its shards.
 #[derive(Clone, Debug, Default, PartialEq, Eq)]
 pub struct Protection {
     /// The hash function for all digests of the value.
     pub kind: DigestKind,
-    /// The digests of all n shards by index (a cross-checksum), which expose a wrong shard whoever
-    /// sent it. Without them, a shard is verified only by the digest that comes with it.
+    /// The digests of all n shards in index order (a cross-checksum), which reveal an incorrect
+    /// shard regardless of its sender. Without them, a shard is verified only against the digest
+    /// that accompanies it.
     pub shards: Option<Arc<[Digest]>>,
 }
 
 impl Digest {
-    /// XXH3-128 of a whole payload.
+    /// Computes the XXH3-128 digest of a payload.
     pub fn of(payload: &[u8]) -> Self {
         DigestKind::Xxh3.payload(payload)
     }
 }
 
 impl DigestKind {
-    /// The digest of a whole payload.
+    /// Computes the digest of a payload.
     pub fn payload(self, payload: &[u8]) -> Digest {
         match self {
             Self::Xxh3 => Digest(xxhash_rust::xxh3::xxh3_128(payload)),
@@ -54,7 +56,7 @@ impl DigestKind {
         }
     }
 
-    /// The digest of one shard.
+    /// Computes the digest of a shard.
     pub fn shard(self, bytes: &[u8]) -> Digest {
         match self {
             Self::Xxh3 => Digest(xxhash_rust::xxh3::xxh3_64(bytes).into()),
@@ -62,7 +64,8 @@ impl DigestKind {
         }
     }
 
-    /// Appends a shard's digest to `to`, the same for messages and disk: 8 bytes, or 16 for BLAKE3.
+    /// Appends a shard digest to `to`, as 8 bytes for XXH3 or 16 bytes for BLAKE3. Messages and log
+    /// records use the same encoding.
     pub fn put(self, digest: Digest, to: &mut BytesMut) {
         let bytes = digest.0.to_le_bytes();
         match self {
@@ -71,7 +74,7 @@ impl DigestKind {
         }
     }
 
-    /// Reads what [`Self::put`] wrote.
+    /// Decodes the output of [`Self::put`].
     pub fn read(self, from: &mut Reader) -> Result<Digest, DecodeError> {
         Ok(Digest(match self {
             Self::Xxh3 => from.u64("shard digest")?.into(),

@@ -2,19 +2,20 @@
 
 use serde::{Deserialize, Serialize};
 
-/// When an appended record counts as durable. Every result names the mode.
+/// The durability mode, which determines when an appended record counts as durable. Every benchmark
+/// result records the mode.
 #[derive(
     Clone, Copy, Debug, Default, PartialEq, Eq, PartialOrd, Ord, Hash, Serialize, Deserialize,
 )]
 #[serde(rename_all = "kebab-case")]
 pub enum Durability {
-    /// The record is synced (fdatasync) before the node answers.
+    /// The record is synced to disk (fdatasync) before the node responds.
     #[default]
     Sync,
-    /// The operating system has the record: it survives a crash of the process, but not a power
-    /// loss.
+    /// The record is written to the operating system's cache. It survives a process crash, but not
+    /// a power loss.
     Os,
-    /// Nothing survives a restart.
+    /// The record is kept in memory only and does not survive a restart.
     Memory,
 }
 
@@ -22,7 +23,7 @@ impl Durability {
     /// All modes.
     pub const ALL: [Self; 3] = [Self::Sync, Self::Os, Self::Memory];
 
-    /// Its name in files and on the command line.
+    /// Returns the name used in configuration files and on the command line.
     pub const fn name(self) -> &'static str {
         match self {
             Self::Sync => "sync",

@@ -4,38 +4,39 @@ use super::{DecodeError, NODES_MAX, Reader, Writer};
 use serde::{Deserialize, Serialize};
 use std::fmt;
 
-/// Id of a replica process, below [`NODES_MAX`]. Its place in the member list is the home of its
-/// shard.
+/// The id of a node, which is less than [`NODES_MAX`]. The node's position in the member list
+/// determines its home shard.
 #[derive(Clone, Copy, Debug, PartialEq, Eq, PartialOrd, Ord, Hash, Serialize, Deserialize)]
 pub struct NodeId(pub u8);
 
-/// A ballot (round, node), which names one leadership. Ballots are totally ordered.
+/// A Paxos ballot (round, node), which identifies one term of leadership. Ballots are totally
+/// ordered.
 #[derive(
     Clone, Copy, Debug, Default, PartialEq, Eq, PartialOrd, Ord, Hash, Serialize, Deserialize,
 )]
 pub struct Ballot {
-    /// Rises with every campaign.
+    /// The round, which increases with every election attempt.
     pub round: u64,
-    /// The candidate, which distinguishes ballots of the same round.
+    /// The id of the candidate, which distinguishes ballots of the same round.
     pub node: u8,
 }
 
 impl Ballot {
-    /// Lower than every ballot that a candidate uses.
+    /// A ballot that is lower than every ballot that a candidate uses.
     pub const ZERO: Self = Self { round: 0, node: 0 };
 
-    /// The candidate that uses this ballot.
+    /// Returns the candidate that owns this ballot.
     pub const fn owner(self) -> NodeId {
         NodeId(self.node)
     }
 
-    /// Appends its encoding, which is the same for messages and disk.
+    /// Appends the encoded ballot to `to`. Messages and log records use the same encoding.
     pub fn write(self, to: &mut Writer) {
         to.u64(self.round);
         to.u8(self.node);
     }
 
-    /// Reads what [`Self::write`] wrote.
+    /// Decodes the output of [`Self::write`].
     ///
     /// # Errors
     /// [`DecodeError`] when the input is truncated or the node is [`NODES_MAX`] or more.
@@ -48,24 +49,24 @@ impl Ballot {
         Ok(Self { round, node })
     }
 
-    /// The lowest ballot of `node` above `self`.
+    /// Returns the ballot of `node` in the next round.
     #[must_use]
     pub const fn next_for(self, node: NodeId) -> Self {
         Self { round: self.round + 1, node: node.0 }
     }
 }
 
-/// A position in the log, from 1. Slot 0 is before the log.
+/// A position in the log, counted from 1. Slot 0 precedes the first entry.
 #[derive(
     Clone, Copy, Debug, Default, PartialEq, Eq, PartialOrd, Ord, Hash, Serialize, Deserialize,
 )]
 pub struct Slot(pub u64);
 
 impl Slot {
-    /// The position before the log.
+    /// The position before the first log entry.
     pub const ZERO: Self = Self(0);
 
-    /// The slot after this one.
+    /// Returns the next slot.
     #[must_use]
     pub const fn next(self) -> Self {
         Self(self.0 + 1)
@@ -76,26 +77,27 @@ impl Slot {
 /// again.
 #[derive(Clone, Copy, Debug, PartialEq, Eq, PartialOrd, Ord, Hash, Serialize, Deserialize)]
 pub struct ValueId {
-    /// The ballot that first proposed it.
+    /// The ballot in which the value was first proposed.
     pub origin: Ballot,
-    /// The slot for which it was proposed.
+    /// The slot for which the value was proposed.
     pub slot: Slot,
 }
 
-/// Number of a configuration epoch, to which policy, code, Q1 and members belong (rule 11).
+/// The number of a configuration epoch. The policy, code, prepare quorum and membership are fixed
+/// within an epoch (rule 11).
 #[derive(
     Clone, Copy, Debug, Default, PartialEq, Eq, PartialOrd, Ord, Hash, Serialize, Deserialize,
 )]
 pub struct Epoch(pub u64);
 
 impl ValueId {
-    /// Appends its encoding, which is the same for messages and disk.
+    /// Appends the encoded id to `to`. Messages and log records use the same encoding.
     pub fn write(self, to: &mut Writer) {
         self.origin.write(to);
         to.u64(self.slot.0);
     }
 
-    /// Reads what [`Self::write`] wrote.
+    /// Decodes the output of [`Self::write`].
     pub fn read(from: &mut Reader) -> Result<Self, DecodeError> {
         Ok(Self { origin: Ballot::read(from)?, slot: Slot(from.counter("slot")?) })
     }

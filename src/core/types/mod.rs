@@ -1,6 +1,6 @@
-//! The terms of the protocol as types: ids, ballots, slots, values, shards and log records.
+//! The basic types of the protocol: ids, ballots, slots, values, shards and log records.
 //!
-//! Nothing here makes protocol decisions. Constructors ensure that each value is valid.
+//! This module contains no protocol logic. Constructors validate their arguments.
 
 mod digest;
 mod durability;
@@ -26,5 +26,5 @@ pub use value::{Code, CodeError, Content, Record, Shard, ValueMeta};
 pub(crate) use wire::invalid;
 pub use wire::{COUNTER_END, DecodeError, Reader, Writer};
 
-/// Shared bytes, which can be sliced without a copy.
+/// A reference-counted byte buffer that can be sliced without copying.
 pub use bytes::Bytes;

@@ -8,17 +8,18 @@
 use super::DecodeError;
 use serde::{Serialize, de::DeserializeOwned};
 
-/// Encodes `value`.
+/// Serialises `value` with bincode.
 pub fn pack<T: Serialize>(value: &T) -> Vec<u8> {
     bincode::serde::encode_to_vec(value, bincode::config::standard()).expect(
         "writing to memory fails only for types without a known length, which we have none of",
     )
 }
 
-/// Decodes what [`pack`] wrote; `field` names it in the error. At most 16 MiB are allocated.
+/// Deserialises the output of [`pack`], allocating at most 16 MiB. `field` identifies the data in
+/// errors.
 ///
 /// # Errors
-/// [`DecodeError`] when the bytes are not a `T`, or more follow it.
+/// [`DecodeError`] if `bytes` does not encode a `T` or has trailing data.
 pub fn unpack<T: DeserializeOwned>(bytes: &[u8], field: &'static str) -> Result<T, DecodeError> {
     let config = bincode::config::standard().with_limit::<UNPACKED_BYTES_MAX>();
     let (value, used) = bincode::serde::decode_from_slice(bytes, config)

@@ -2,19 +2,22 @@
 
 use serde::{Deserialize, Serialize};
 
-/// The consistency of a read (docs/internals/protocol.md, section 10).
+/// The consistency level of a read.
 #[derive(
     Clone, Copy, Debug, Default, PartialEq, Eq, PartialOrd, Ord, Hash, Serialize, Deserialize,
 )]
 #[serde(rename_all = "kebab-case")]
 #[cfg_attr(feature = "schema", derive(schemars::JsonSchema))]
 pub enum ReadMode {
-    /// The leader answers after more than N - Q1 nodes have confirmed it.
+    /// The leader responds after more than N - Q1 nodes have confirmed its leadership, where Q1 is
+    /// the size of the prepare quorum.
     #[default]
     Linearizable,
-    /// The leader answers alone while it holds a lease; otherwise as with `Linearizable`.
+    /// The leader responds without confirmation while it holds a lease, and otherwise as for
+    /// `Linearizable`.
     Lease,
-    /// Any node answers from what it has applied; monotonic for each client.
+    /// Any node responds from its applied state, which may be stale. Reads are monotonic for each
+    /// client.
     Eventual,
 }
 
@@ -22,7 +25,7 @@ impl ReadMode {
     /// All read modes.
     pub const ALL: [Self; 3] = [Self::Linearizable, Self::Lease, Self::Eventual];
 
-    /// Its name in files and on the command line.
+    /// Returns the name used in configuration files and on the command line.
     pub const fn name(self) -> &'static str {
         match self {
             Self::Linearizable => "linearizable",
@@ -49,19 +52,21 @@ impl std::fmt::Display for ReadMode {
     }
 }
 
-/// The route of reads. Eventual reads always go to any node, so only `Shards` changes them.
+/// The read route. Eventual reads always go to any node, so only `Shards` affects them.
 #[derive(Clone, Copy, Debug, Default, PartialEq, Eq, Hash, Serialize, Deserialize)]
 #[serde(rename_all = "kebab-case")]
 #[cfg_attr(feature = "schema", derive(schemars::JsonSchema))]
 #[non_exhaustive]
 pub enum ReadFrom {
-    /// Only the leader answers.
+    /// Only the leader serves reads.
     #[default]
     Leader,
-    /// Followers answer too, with the same guarantee. This costs them a round trip to the leader.
+    /// Followers also serve reads, with the same guarantee, at the cost of a round trip to the
+    /// leader.
     Any,
-    /// As `Any`, but the client fetches the shards of a coded value of 4 KiB or more itself. This
-    /// spares the nodes' links, and costs the client a further round trip.
+    /// Direct reads: the same as `Any`, except that the client itself fetches the shards of
+    /// erasure-coded values of 4 KiB or more. This saves bandwidth at the nodes and costs the
+    /// client an additional round trip.
     Shards,
 }
 
@@ -94,16 +99,18 @@ impl std::str::FromStr for ReadFrom {
     }
 }
 
-/// The nodes that take puts from clients. The leader orders all writes in any case.
+/// The write route, which determines the nodes that accept writes from clients. The leader orders
+/// all writes on either route.
 #[derive(Clone, Copy, Debug, Default, PartialEq, Eq, Hash, Serialize, Deserialize)]
 #[serde(rename_all = "kebab-case")]
 #[cfg_attr(feature = "schema", derive(schemars::JsonSchema))]
 #[non_exhaustive]
 pub enum WriteTo {
-    /// The leader takes every value, and sends the others their shards.
+    /// Leader writes: the leader receives every value and distributes its shards.
     #[default]
     Leader,
-    /// Any node takes a value of 4 KiB or more, and sends the shards. This costs a round trip more.
+    /// Any-node writes: any node accepts values of 4 KiB or more and distributes their shards. This
+    /// costs an additional round trip.
     Any,
 }
 

@@ -2,9 +2,10 @@
 
 use serde::{Deserialize, Serialize};
 
-/// Most nodes of a cluster, and most shards of a value, because each shard has one node as its
-/// home. Ids, ranks and shard indexes are lower. Ids are never reused, so this also limits how many
-/// nodes a cluster can ever have.
+/// The maximum number of nodes in a cluster, and thus of shards of a value.
+///
+/// Node ids, ranks and shard indexes are less than this number. Ids are never reused, so it also
+/// limits the number of nodes over the lifetime of a cluster.
 pub const NODES_MAX: u8 = 64;
 
 macro_rules! bit_set {
@@ -22,57 +23,58 @@ macro_rules! bit_set {
             /// The set of all possible members.
             pub const ALL: Self = Self::first(NODES_MAX as u32);
 
-            /// The set {0, …, count - 1}; `count` is at most [`NODES_MAX`].
+            /// Returns the set {0, …, count - 1}. `count` must be at most [`NODES_MAX`].
             pub const fn first(count: u32) -> Self {
                 assert!(count <= NODES_MAX as u32, "beyond what a set can hold");
                 if count == 0 { Self::EMPTY } else { Self(u64::MAX >> (u64::BITS - count)) }
             }
 
-            /// The set {index}; `index` is below [`NODES_MAX`].
+            /// Returns the set that contains only `index`, which must be less than [`NODES_MAX`].
             pub const fn one(index: u8) -> Self {
                 assert!(index < NODES_MAX, "beyond what a set can hold");
                 Self(1 << index)
             }
 
-            /// Number of members.
+            /// Returns the number of members.
             pub const fn count(self) -> u32 {
                 self.0.count_ones()
             }
 
-            /// True if the set has no members.
+            /// Returns true if the set has no members.
             pub const fn is_empty(self) -> bool {
                 self.0 == 0
             }
 
-            /// True if `index` is a member; always false from [`NODES_MAX`] on.
+            /// Returns true if `index` is a member. An index of [`NODES_MAX`] or more is never a
+            /// member.
             pub const fn contains(self, index: u8) -> bool {
                 index < NODES_MAX && self.0 & (1 << index) != 0
             }
 
-            /// True if every member of `other` is a member of `self`.
+            /// Returns true if every member of `other` is a member of `self`.
             pub const fn contains_all(self, other: Self) -> bool {
                 self.0 & other.0 == other.0
             }
 
-            /// The members of either set.
+            /// Returns the union of the two sets.
             #[must_use]
             pub const fn union(self, other: Self) -> Self {
                 Self(self.0 | other.0)
             }
 
-            /// The members of both sets.
+            /// Returns the intersection of the two sets.
             #[must_use]
             pub const fn intersection(self, other: Self) -> Self {
                 Self(self.0 & other.0)
             }
 
-            /// The members of `self` that are not in `other`.
+            /// Returns the members of `self` that are not in `other`.
             #[must_use]
             pub const fn without(self, other: Self) -> Self {
                 Self(self.0 & !other.0)
             }
 
-            /// Adds `index`, which is below [`NODES_MAX`].
+            /// Adds `index`, which must be less than [`NODES_MAX`].
             pub const fn insert(&mut self, index: u8) {
                 self.0 |= Self::one(index).0;
             }
@@ -84,7 +86,7 @@ macro_rules! bit_set {
                 }
             }
 
-            /// The members, ascending.
+            /// Iterates over the members in ascending order.
             pub fn iter(self) -> impl Iterator<Item = u8> {
                 let mut rest = self.0;
                 // Lists that are made of a range are allocated once, in their full length.

@@ -9,15 +9,16 @@ use std::fmt;
 use std::str::FromStr;
 use thiserror::Error;
 
-/// An erasure code with k data shards and m parity shards: 1 <= k, k + m <= [`NODES_MAX`].
-/// Replication is k = 1.
+/// An erasure code with k data shards and m parity shards.
+///
+/// k is at least 1, and k + m is at most [`NODES_MAX`]. A code with k = 1 is replication.
 #[derive(Clone, Copy, Debug, PartialEq, Eq, PartialOrd, Ord, Hash)]
 pub struct Code {
     k: u8,
     m: u8,
 }
 
-/// Why a code is invalid.
+/// An error in the parameters or notation of an erasure code.
 #[derive(Clone, Debug, Error, PartialEq, Eq)]
 #[expect(missing_docs, reason = "the messages describe the variants and their fields")]
 pub enum CodeError {
@@ -28,7 +29,7 @@ pub enum CodeError {
 }
 
 impl Code {
-    /// The code (k, m).
+    /// Creates a code with `k` data shards and `m` parity shards.
     ///
     /// # Errors
     /// [`CodeError::Range`] unless 1 <= k and k + m <= [`NODES_MAX`].
@@ -39,23 +40,25 @@ impl Code {
         Ok(Self { k, m })
     }
 
-    /// Number of data shards.
+    /// Returns the number of data shards.
     pub const fn k(self) -> u8 {
         self.k
     }
 
-    /// Number of parity shards.
+    /// Returns the number of parity shards.
     pub const fn m(self) -> u8 {
         self.m
     }
 
-    /// Number of all shards.
+    /// Returns the total number of shards, k + m.
     pub const fn n(self) -> u8 {
         self.k + self.m
     }
 
-    /// Length of one shard of a payload of `payload_bytes`: a k-th of it, rounded up to an even
-    /// number, which one backend needs. With k = 1, it is the length of the payload.
+    /// Returns the shard size in bytes for a payload of `payload_bytes` bytes.
+    ///
+    /// The size is 1/k of the payload, rounded up to an even number because one backend requires
+    /// this. With k = 1, it equals the payload size.
     pub const fn shard_bytes(self, payload_bytes: usize) -> usize {
         let part = payload_bytes.div_ceil(self.k as usize);
         if self.k == 1 { part } else { part + (part & 1) }
@@ -78,10 +81,10 @@ impl FromStr for Code {
     }
 }
 
-/// The kind of a value's header, which its first byte tells.
+/// The kind of a value header, as indicated by its first byte.
 #[derive(Clone, Copy, Debug, PartialEq, Eq)]
 pub enum Content {
-    /// An empty header: a no-op.
+    /// A no-op, whose header is empty.
     NoOp,
     /// A command for the state machine.
     Command,
@@ -95,7 +98,8 @@ impl Content {
     /// First byte of a configuration epoch.
     pub const CONFIGURATION: u8 = 2;
 
-    /// The kind of `header`. Unknown ones count as commands, which the state machine then refuses.
+    /// Returns the kind of `header`. Unknown kinds are classified as commands, which the state
+    /// machine then rejects.
     pub fn of(header: &[u8]) -> Self {
         match header.first() {
             None => Self::NoOp,
@@ -105,22 +109,23 @@ impl Content {
     }
 }
 
-/// The part of a value that every node knows, whichever shards it holds.
+/// The metadata of a value, which every node stores regardless of the shards that it holds.
 #[derive(Clone, Debug, PartialEq, Eq)]
 pub struct ValueMeta {
-    /// Identity of the value, with its slot.
+    /// The id of the value, which includes its slot.
     pub id: ValueId,
-    /// The configuration epoch in which it was proposed.
+    /// The configuration epoch in which the value was proposed.
     pub epoch: Epoch,
-    /// The code of its shards, which never changes.
+    /// The erasure code of the value, which never changes.
     pub code: Code,
-    /// Length of the payload, without parity or padding.
+    /// Length of the payload in bytes, without parity or padding.
     pub payload_bytes: u32,
     /// Digest of the whole payload.
     pub digest: Digest,
-    /// How the payload and its shards are verified.
+    /// The integrity protection of the payload and its shards.
     pub protection: Protection,
-    /// The command without its payload, opaque here. Empty for a no-op.
+    /// The encoded command without its payload, which this layer treats as opaque. It is empty for
+    /// a no-op.
     pub header: Bytes,
 }
 
@@ -132,18 +137,18 @@ impl ValueMeta {
         (self.epoch, self.code)
     }
 
-    /// The slot for which the value was proposed.
+    /// Returns the slot for which the value was proposed.
     pub const fn slot(&self) -> Slot {
         self.id.slot
     }
 
-    /// True for a no-op, which has no effect.
+    /// Returns true if the value is a no-op.
     pub fn is_no_op(&self) -> bool {
         self.header.is_empty()
     }
 
-    /// A 32-bit hash that distinguishes values of the same slot. It suffices to detect that a
-    /// record on a damaged disk is not the chosen one.
+    /// Returns a 32-bit hash that distinguishes values of the same slot. It suffices to detect that
+    /// a record on a corrupted disk does not hold the chosen value.
     pub fn fingerprint(&self) -> u32 {
         let mut bytes = [0; 25];
         bytes[..8].copy_from_slice(&self.id.origin.round.to_le_bytes());
@@ -153,17 +158,18 @@ impl ValueMeta {
         u32::from_le_bytes([hash[0], hash[1], hash[2], hash[3]])
     }
 
-    /// The kind of its header.
+    /// Returns the kind of the header.
     pub fn content(&self) -> Content {
         Content::of(&self.header)
     }
 
-    /// True if `payload` has the digest of this value.
+    /// Returns true if `payload` matches the digest of this value.
     pub fn is_payload(&self, payload: &[u8]) -> bool {
         self.protection.kind.payload(payload) == self.digest
     }
 
-    /// True if the shard matches its own digest, and the value's list of digests if there is one.
+    /// Returns true if `shard` matches its own digest and, if the value has one, the
+    /// cross-checksum.
     pub fn is_intact(&self, shard: &Shard) -> bool {
         let digest = self.protection.kind.shard(&shard.bytes);
         let listed = self.protection.shards.as_ref();
@@ -171,20 +177,22 @@ impl ValueMeta {
             && listed.is_none_or(|all| all.get(usize::from(shard.index)) == Some(&digest))
     }
 
-    /// Appends its encoding to a message.
+    /// Appends the encoded metadata to a message.
     pub fn write(&self, to: &mut Writer) {
         self.id.write(to);
         self.put_rest(to.open());
     }
 
-    /// Reads what [`Self::write`] wrote; the header is a slice.
+    /// Decodes the output of [`Self::write`]. The header is a slice of the input.
     pub fn read(from: &mut Reader) -> Result<Self, DecodeError> {
         let id = ValueId::read(from)?;
         Self::read_rest(id, from)
     }
 
-    /// Appends everything but the id to `to`, in the same form for messages and disk. The high bits
-    /// of k and m hold the kind of protection.
+    /// Appends all fields except the id to `to`.
+    ///
+    /// Messages and log records use the same encoding. The high bits of k and m encode the kind of
+    /// integrity protection.
     pub fn put_rest(&self, to: &mut BytesMut) {
         let Protection { kind, shards } = &self.protection;
         to.put_u64_le(self.epoch.0);
@@ -199,7 +207,8 @@ impl ValueMeta {
         to.put_slice(&self.header);
     }
 
-    /// Reads what [`Self::put_rest`] wrote for the value `id`; the header is a slice.
+    /// Decodes the output of [`Self::put_rest`] for the value `id`. The header is a slice of the
+    /// input.
     pub fn read_rest(id: ValueId, from: &mut Reader) -> Result<Self, DecodeError> {
         let epoch = Epoch(from.counter("epoch")?);
         let (k, m) = (from.u8("k")?, from.u8("m")?);
@@ -217,7 +226,7 @@ impl ValueMeta {
         Ok(Self { id, epoch, code, payload_bytes, digest, protection, header })
     }
 
-    /// Shortest possible encoding.
+    /// The minimum size of the encoding in bytes.
     pub const ENCODED_BYTES_MIN: usize = 17 + 8 + 2 + 4 + 16 + 4;
 }
 
@@ -226,32 +235,32 @@ impl ValueMeta {
 pub struct Shard {
     /// Index of the shard, from 0 to n - 1.
     pub index: u8,
-    /// Digest of `bytes`, by the value's [`DigestKind`].
+    /// Digest of `bytes`, computed with the value's [`DigestKind`].
     pub digest: Digest,
     /// Contents of the shard.
     pub bytes: Bytes,
 }
 
 impl Shard {
-    /// A shard of `bytes` with an XXH3 digest.
+    /// Creates a shard and computes its XXH3 digest.
     pub fn new(index: u8, bytes: Bytes) -> Self {
         Self::digested(DigestKind::Xxh3, index, bytes)
     }
 
-    /// A shard of `bytes` with its digest by `kind`.
+    /// Creates a shard and computes its digest with the algorithm `kind`.
     pub fn digested(kind: DigestKind, index: u8, bytes: Bytes) -> Self {
         Self { index, digest: kind.shard(&bytes), bytes }
     }
 
-    /// Appends its encoding to a message, for a value with digests by `kind`. Long contents are not
-    /// copied.
+    /// Appends the encoded shard to a message, without copying large contents. `kind` is the digest
+    /// algorithm of the value.
     pub fn write(&self, kind: DigestKind, to: &mut Writer) {
         to.u8(self.index);
         kind.put(self.digest, to.open());
         to.payload(&self.bytes);
     }
 
-    /// Reads what [`Self::write`] wrote. The digest is not verified here.
+    /// Decodes the output of [`Self::write`], without verifying the digest.
     ///
     /// # Errors
     /// [`DecodeError`] when the input is truncated or the index is [`NODES_MAX`] or more.
@@ -263,43 +272,46 @@ impl Shard {
         Ok(Self { index, digest: kind.read(from)?, bytes: from.bytes("shard")? })
     }
 
-    /// Shortest possible encoding.
+    /// The minimum size of the encoding in bytes.
     pub const ENCODED_BYTES_MIN: usize = 1 + 8 + 4;
 }
 
-/// A record that a node makes durable. At the start, the log returns them in order.
+/// A durable log record. At startup, the log returns the records in order.
 #[derive(Clone, Debug, PartialEq, Eq)]
 #[expect(missing_docs, reason = "the names of the fields say what they are")]
 pub enum Record {
-    /// The node answers no ballot below this one. Candidates also record their own ballots.
+    /// A promise to reject all ballots below `ballot`. Candidates also record their own ballots.
     Promise { ballot: Ballot },
-    /// The node accepted shards of a value at a ballot. A later record with the same value id adds
-    /// its shards (rule 2) and raises the ballot; one with another value id replaces the value.
+    /// The acceptance of shards of a value at a ballot. A later record with the same value id adds
+    /// its shards (rule 2) and raises the ballot. A later record with a different value id replaces
+    /// the value.
     Accept {
         /// The ballot at which the value was accepted.
         ballot: Ballot,
         /// The accepted value, without its payload.
         meta: ValueMeta,
-        /// The accepted shards, all intact. Empty if the payload is empty or only the ballot rises.
+        /// The accepted shards, all intact. The list is empty if the payload is empty or the record
+        /// only raises the ballot.
         shards: Vec<Shard>,
     },
-    /// Every slot up to `slot` is chosen, and the value that this node stores there is the chosen
-    /// one. This only speeds up the start, so it needs no sync of its own.
+    /// A marker that every slot up to `slot` is chosen and that this node stores the chosen values.
+    /// It only speeds up recovery, so it needs no sync of its own.
     Chosen { slot: Slot },
-    /// The first incarnation met under a node id. Any other one is refused (rule 12).
+    /// The first incarnation seen for a node id. Any other incarnation of that id is rejected (rule
+    /// 12).
     Peer { node: super::NodeId, incarnation: u64 },
-    /// A part of an index snapshot: keys, versions, sessions and the configuration after `slot`.
-    /// The snapshot replaces the last one when all its parts are there.
+    /// One part of an index snapshot, which holds the keys, versions, sessions and configuration as
+    /// of `slot`. The snapshot replaces its predecessor once all its parts are stored.
     Index {
         /// The last slot that the snapshot covers.
         slot: Slot,
-        /// Index of the part, from 0; parts are written in order.
+        /// The index of the part, counted from 0. Parts are written in order.
         part: u32,
         parts: u32,
         bytes: Bytes,
-        /// Set in the last part of a snapshot that came from another node; zero otherwise. The log
-        /// may then hold unchosen values up to this slot, and no older snapshot counts. This takes
-        /// effect exactly when the part is there.
+        /// The new floor of the log in the last part of a snapshot received from another node, and
+        /// zero otherwise. The log may then hold unchosen values up to this slot, and older
+        /// snapshots become invalid. This takes effect atomically with the storing of the part.
         floor: Slot,
     },
 }

@@ -7,7 +7,7 @@
 use bytes::{BufMut as _, Bytes, BytesMut};
 use thiserror::Error;
 
-/// Why bytes cannot be decoded.
+/// An error in decoding a message.
 #[derive(Clone, Debug, Error, PartialEq, Eq)]
 #[expect(missing_docs, reason = "the messages describe the variants and their fields")]
 pub enum DecodeError {
@@ -24,8 +24,8 @@ pub(crate) fn invalid(field: &'static str, value: u8) -> DecodeError {
     DecodeError::Invalid { field, value: u64::from(value) }
 }
 
-/// Encodes a message as parts: small fields are copied together, and payloads are kept by
-/// reference.
+/// An encoder that builds a message as a list of parts. Small fields are copied into a shared
+/// buffer, and large payloads are kept by reference.
 #[derive(Debug, Default)]
 pub struct Writer {
     parts: Vec<Bytes>,
@@ -33,12 +33,12 @@ pub struct Writer {
 }
 
 impl Writer {
-    /// An empty message.
+    /// Creates an empty message.
     pub fn new() -> Self {
         Self::with_room(0)
     }
 
-    /// An empty message with room for `bytes` of lists beside its other fields.
+    /// Creates an empty message with `bytes` bytes of additional capacity for lists.
     pub fn with_room(bytes: usize) -> Self {
         Self { parts: Vec::new(), open: BytesMut::with_capacity(128 + bytes) }
     }
@@ -48,28 +48,29 @@ impl Writer {
         self.open.put_u8(value);
     }
 
-    /// Appends four bytes.
+    /// Appends a little-endian `u32`.
     pub fn u32(&mut self, value: u32) {
         self.open.put_u32_le(value);
     }
 
-    /// Appends eight bytes.
+    /// Appends a little-endian `u64`.
     pub fn u64(&mut self, value: u64) {
         self.open.put_u64_le(value);
     }
 
-    /// Appends sixteen bytes.
+    /// Appends a little-endian `u128`.
     pub fn u128(&mut self, value: u128) {
         self.open.put_u128_le(value);
     }
 
-    /// Appends a length and a copy of the bytes, for small fields.
+    /// Appends a length prefix and a copy of `bytes`. This is intended for small fields.
     pub fn small(&mut self, bytes: &[u8]) {
         self.u32(length(bytes));
         self.open.extend_from_slice(bytes);
     }
 
-    /// Appends a length and the bytes, by reference if they are long enough for that to pay.
+    /// Appends a length prefix and `bytes`. Large payloads are kept by reference instead of being
+    /// copied.
     pub fn payload(&mut self, bytes: &Bytes) {
         if bytes.len() <= COPY_BELOW_BYTES {
             return self.small(bytes);
@@ -84,7 +85,7 @@ impl Writer {
         &mut self.open
     }
 
-    /// The message as parts, in order.
+    /// Returns the parts of the message in order.
     pub fn finish(mut self) -> Vec<Bytes> {
         if !self.open.is_empty() {
             self.parts.push(self.open.freeze());
@@ -92,24 +93,24 @@ impl Writer {
         self.parts
     }
 
-    /// The message as one buffer.
+    /// Returns the message as a single buffer.
     ///
     /// # Panics
-    /// If it has a payload by reference.
+    /// If the message holds a payload by reference.
     pub fn into_bytes(self) -> Bytes {
         assert!(self.parts.is_empty(), "a payload is a part of its own");
         self.open.freeze()
     }
 }
 
-/// Decodes what a [`Writer`] wrote. Errors name the `field` that is cut short or invalid.
+/// A decoder for the output of a [`Writer`]. Errors name the `field` that is truncated or invalid.
 #[derive(Debug)]
 pub struct Reader {
     rest: Bytes,
 }
 
 impl Reader {
-    /// A reader of `message`.
+    /// Creates a reader for `message`.
     pub const fn new(message: Bytes) -> Self {
         Self { rest: message }
     }
@@ -125,18 +126,18 @@ impl Reader {
         Ok(self.take::<1>(field)?[0])
     }
 
-    /// Reads four bytes.
+    /// Reads a little-endian `u32`.
     pub fn u32(&mut self, field: &'static str) -> Result<u32, DecodeError> {
         Ok(u32::from_le_bytes(self.take(field)?))
     }
 
-    /// Reads eight bytes.
+    /// Reads a little-endian `u64`.
     pub fn u64(&mut self, field: &'static str) -> Result<u64, DecodeError> {
         Ok(u64::from_le_bytes(self.take(field)?))
     }
 
-    /// Reads a counter of eight bytes. Counters rise by one at a time, so one near the end of the
-    /// range is invalid, and the next one always exists.
+    /// Reads a 64-bit counter. Values near the end of the range are rejected, so that incrementing
+    /// a counter cannot overflow.
     ///
     /// # Errors
     /// [`DecodeError`] when too few bytes are left, or the value is [`COUNTER_END`] or more.
@@ -145,12 +146,12 @@ impl Reader {
         if value < COUNTER_END { Ok(value) } else { Err(DecodeError::Invalid { field, value }) }
     }
 
-    /// Reads sixteen bytes.
+    /// Reads a little-endian `u128`.
     pub fn u128(&mut self, field: &'static str) -> Result<u128, DecodeError> {
         Ok(u128::from_le_bytes(self.take(field)?))
     }
 
-    /// Reads a length and returns that many bytes as a slice.
+    /// Reads a length prefix and returns that many bytes as a slice of the input.
     pub fn bytes(&mut self, field: &'static str) -> Result<Bytes, DecodeError> {
         let count = self.u32(field)? as usize;
         if count > self.rest.len() {
@@ -159,8 +160,8 @@ impl Reader {
         Ok(self.rest.split_to(count))
     }
 
-    /// Reads a number of items of at least `item_bytes` each, which limits it by the remaining
-    /// input.
+    /// Reads an item count and checks that the remaining input can hold that many items of at least
+    /// `item_bytes` bytes each.
     ///
     /// # Errors
     /// [`DecodeError::Truncated`] when fewer bytes are left than the items need.
@@ -197,5 +198,5 @@ fn length(bytes: &[u8]) -> u32 {
 
 /// Shorter payloads are cheaper to copy than to keep as separate parts.
 const COPY_BELOW_BYTES: usize = 512;
-/// Every valid counter is below this.
+/// The exclusive upper bound of valid counters.
 pub const COUNTER_END: u64 = 1 << 62;
