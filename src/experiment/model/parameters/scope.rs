@@ -24,25 +24,26 @@ const fn scope(description: &'static str, test: fn(&Parameters) -> bool) -> Scop
 
 pub(super) const ALL: Scope = scope("all trials", |_| true);
 pub(super) const SIMULATED: Scope = scope("simulated trials", |trial| !is_real(trial));
-pub(super) const STORES: Scope = scope("all kinds but `codec`", has_store);
+pub(super) const STORES: Scope = scope("all kinds except `codec`", has_store);
 pub(super) const REAL_STORES: Scope =
-    scope("real trials of all kinds but `codec`", |trial| has_store(trial) && is_real(trial));
+    scope("real trials of all kinds except `codec`", |trial| has_store(trial) && is_real(trial));
 pub(super) const SIZED: Scope =
-    scope("clusters of DistKV, etcd and floors", |trial| has_store(trial) && !is_redis(trial));
+    scope("DistKV, etcd and raw I/O baselines", |trial| has_store(trial) && !is_redis(trial));
 pub(super) const CODED: Scope =
-    scope("DistKV and floors", |trial| trial.external_store().is_none());
+    scope("DistKV and raw I/O baselines", |trial| trial.external_store().is_none());
 pub(super) const POLICIES: Scope =
-    scope("DistKV's nodes and floors", |trial| has_nodes(trial) || is_floor(trial));
+    scope("DistKV's nodes and raw I/O baselines", |trial| has_nodes(trial) || is_floor(trial));
 pub(super) const REAL_CODING: Scope =
     scope("real trials of DistKV", |trial| trial.measures_distkv() && is_real(trial));
 pub(super) const NODES: Scope = scope("DistKV's nodes", has_nodes);
 pub(super) const LINKED: Scope =
-    scope("DistKV's nodes, and etcd and Redis on the kernel's links", |trial| {
+    scope("DistKV's nodes, and etcd and Redis on kernel links", |trial| {
         has_nodes(trial) || trial.is_server_on_links()
     });
-pub(super) const LIMITED: Scope =
-    scope("links with a rate", |trial| LINKED.contains(trial) && trial.link_model().is_some());
-pub(super) const LOSSY: Scope = scope("DistKV's nodes on links with loss", |trial| {
+pub(super) const LIMITED: Scope = scope("links with limited bandwidth", |trial| {
+    LINKED.contains(trial) && trial.link_model().is_some()
+});
+pub(super) const LOSSY: Scope = scope("DistKV's nodes on links with packet loss", |trial| {
     has_nodes(trial) && trial.loss_percent + trial.client_loss_percent > 0.0
 });
 pub(super) const SITES: Scope =
@@ -55,14 +56,16 @@ pub(super) const REAL_NODES: Scope =
 pub(super) const LOADED_NODES: Scope =
     scope("DistKV's nodes under load", |trial| has_nodes(trial) && trial.has_load());
 pub(super) const FAILED_NODES: Scope =
-    scope("loads with `failed_nodes`", |trial| trial.has_load() && trial.failed_nodes > 0);
-pub(super) const SEGMENTS: Scope = scope("DistKV's nodes and floors of new files", |trial| {
-    has_nodes(trial) || trial.is_floor_of_new_files()
-});
+    scope("load trials with `failed_nodes`", |trial| trial.has_load() && trial.failed_nodes > 0);
+pub(super) const SEGMENTS: Scope =
+    scope("DistKV's nodes and raw I/O baselines that create files", |trial| {
+        has_nodes(trial) || trial.is_floor_of_new_files()
+    });
 pub(super) const BALANCERS: Scope =
     scope("the front `balancer`", |trial| trial.front == Front::Balancer);
-pub(super) const COMMAND: Scope = scope("a store of your own", Parameters::measures_command);
-pub(super) const SEEDED: Scope = scope("all stores but floors", |trial| !is_floor(trial));
+pub(super) const COMMAND: Scope = scope("custom stores", Parameters::measures_command);
+pub(super) const SEEDED: Scope =
+    scope("all stores except raw I/O baselines", |trial| !is_floor(trial));
 pub(super) const RAW: Scope =
     scope("trials without a `workload`, or with `resize_records`", |trial| {
         trial.workload.is_empty() || trial.resize_records && FIELDS.contains(trial)
@@ -70,32 +73,37 @@ pub(super) const RAW: Scope =
 pub(super) const FIELDS: Scope = scope("YCSB workloads whose records have one size", |trial| {
     !trial.workload.is_empty() && trial.has_one_length()
 });
-pub(super) const LOAD: Scope = scope("loads", Parameters::has_load);
-pub(super) const TIMED_LOAD: Scope = scope("loads without `overwrite_rounds` or a trace", is_timed);
+pub(super) const LOAD: Scope = scope("load trials", Parameters::has_load);
+pub(super) const TIMED_LOAD: Scope =
+    scope("load trials without `overwrite_rounds` or a trace", is_timed);
 pub(super) const TIMED: Scope =
-    scope("the kind `codec`, and loads without `overwrite_rounds` or a trace", |trial| {
+    scope("the kind `codec`, and load trials without `overwrite_rounds` or a trace", |trial| {
         !has_store(trial) || is_timed(trial)
     });
 pub(super) const PEAKS: Scope = scope(
-    "timed closed loops of DistKV, etcd and Redis without `faults`, `clients_max`, `rest_ms` or \
+    "timed closed-loop trials of DistKV, etcd and Redis without `faults`, `clients_max`, `rest_ms` or \
      more `connections` than clients",
     Parameters::can_have_peak,
 );
-pub(super) const KEYS: Scope = scope("loads on DistKV, etcd and Redis", has_keys);
+pub(super) const KEYS: Scope = scope("load trials on DistKV, etcd and Redis", has_keys);
 pub(super) const READ_MODES: Scope =
-    scope("loads on DistKV and etcd", |trial| has_keys(trial) && !is_redis(trial));
-pub(super) const MIXED: Scope = scope("loads without a `workload`, and `busy_clients`", |trial| {
-    is_raw(trial) || KILLS.contains(trial) && trial.busy_clients > 0
-});
-pub(super) const TRACES: Scope = scope("trials of a trace", |trial| trial.trace.is_some());
+    scope("load trials on DistKV and etcd", |trial| has_keys(trial) && !is_redis(trial));
+pub(super) const MIXED: Scope =
+    scope("load trials without a `workload`, and `busy_clients`", |trial| {
+        is_raw(trial) || KILLS.contains(trial) && trial.busy_clients > 0
+    });
+pub(super) const TRACES: Scope = scope("trials that replay a trace", |trial| trial.trace.is_some());
 pub(super) const REAL_LOADED_NODES: Scope =
     scope("DistKV's real nodes under load", |trial| LOADED_NODES.contains(trial) && is_real(trial));
-pub(super) const DRAWN_KEYS: Scope = scope("raw loads that do not overwrite in order", |trial| {
-    is_raw(trial) && (is_timed(trial) || trial.random_overwrites)
-});
+pub(super) const DRAWN_KEYS: Scope =
+    scope("load trials with random keys and no `workload`", |trial| {
+        is_raw(trial) && (is_timed(trial) || trial.random_overwrites)
+    });
 pub(super) const OVERWRITES: Scope =
-    scope("raw loads with `overwrite_rounds`", |trial| is_raw(trial) && !is_timed(trial));
-pub(super) const RECORDS: Scope = scope("all kinds but `codec` and `failover`", |trial| {
+    scope("load trials with `overwrite_rounds` and no `workload`", |trial| {
+        is_raw(trial) && !is_timed(trial)
+    });
+pub(super) const RECORDS: Scope = scope("all kinds except `codec` and `failover`", |trial| {
     has_store(trial) && trial.kind != TrialKind::Failover
 });
 pub(super) const CAPACITY: Scope =
