@@ -5,7 +5,7 @@
 //!
 //! What counts is in `acceptor`, `candidate`, `leader`, `learner`, `members` and `choice`. The parts
 //! `health`, `spreading` and `catch_up` only steer: they read the rest through a `view`, and return
-//! `actions` (rule 8). Safety can be checked without them.
+//! `actions` (rule 8). docs/internals/architecture.md lists what consensus still trusts them for.
 //!
 //! Invariants: state is durable before a message speaks of it (`effects`, rule 9); one function
 //! decides what is chosen (`choice`); applied slots are contiguous.

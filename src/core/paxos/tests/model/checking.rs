@@ -10,9 +10,8 @@ use std::time::Instant;
 /// A path: each state, with the step that led on from it.
 pub type StatePath<M> = Vec<(<M as Model>::State, Option<<M as Model>::Action>)>;
 
-/// Visits every state, or as many as `states_max` steps reach, depth first, and prints a line for
-/// the table in docs/internals/simulator.md; panics with a trace when a property fails. True when
-/// no state is left.
+/// Visits every state, or as many as `states_max` steps reach, depth first, and prints a summary.
+/// Panics with a trace when a property fails. Returns true when no state is left.
 ///
 /// States are remembered by 64-bit hashes: two of n states share one with a chance of n^2 / 2^65,
 /// which is 2 x 10^-5 at 3 x 10^7 states.
@@ -69,8 +68,8 @@ where
 }
 
 /// Walks `0..walks`, each from the initial state until nothing can happen or [`WALK_STEPS_MAX`],
-/// with every property checked in every state, and prints a line for the table in
-/// docs/internals/simulator.md; panics with a trace when one fails.
+/// with every property checked in every state, and prints a summary. Panics with a trace when a
+/// property fails.
 pub fn walk<M: Model>(name: &str, model: &M, walks: u64, trace: impl Fn(StatePath<M>) -> String)
 where
     M::State: Clone,

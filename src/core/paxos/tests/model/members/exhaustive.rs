@@ -1,6 +1,6 @@
 //! Every interleaving, with all rules kept, and with the closing entry chosen by the old members
 //! alone. The small runs are in `scripts/check.sh`; the large ones are ignored by default, and
-//! print a line for the table in docs/internals/simulator.md. What three ballots show is in `mutants`.
+//! print a summary. What three ballots show is in `mutants`.
 
 use super::super::checking::{setting, visit};
 use super::super::exhaustive::FULL_STATES_MAX;
