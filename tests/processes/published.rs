@@ -21,12 +21,12 @@ fn the_published_table_of_the_rivals_is_that_of_the_run() {
     let value = head.iter().position(|name| *name == "value").unwrap();
     let columns = ["puts_per_s", "put_at_1_ms", "put_at_20_ms", "reads_per_s", "sent_per"];
     for (name, label) in [
-        ("Five copies", "5 copies"),
-        ("Three copies", "3 copies"),
-        ("Chain of five", "chain"),
-        ("Five copies, any node", "5 copies via any node"),
-        ("3+2", "coded 3+2"),
-        ("3+2, any node", "coded 3+2 via any node"),
+        ("Replication (5x)", "5 copies"),
+        ("Replication (3x)", "3 copies"),
+        ("Chain replication (5x)", "chain"),
+        ("Replication (5x), any-node writes", "5 copies via any node"),
+        ("EC 3+2", "coded 3+2"),
+        ("EC 3+2, any-node writes, direct reads", "coded 3+2 via any node"),
     ] {
         let row = page.lines().find_map(|line| line.strip_prefix(&format!("| {name} | "))).unwrap();
         let cells = Vec::from_iter(row.trim_end_matches(" |").split(" | "));
