@@ -1,12 +1,12 @@
-//! Cuts a value into shards, loses as many as the code allows, and rebuilds the value.
+//! Encodes a value into shards, discards as many as the code tolerates, and decodes the value.
 
 use distkv::coding::{Coder, NamedBackend};
 use distkv::types::{Bytes, Code};
 
-/// Run it with `cargo run --example codes`.
+/// Run this example with `cargo run --example codes`.
 pub fn main() -> Result<(), Box<dyn std::error::Error>> {
     let value = Bytes::from(vec![7; 60_000]);
-    // Data and parity shards; 1+4 stores five full copies.
+    // "k+m" means k data shards and m parity shards, so 1+4 is five-way replication.
     for code in ["3+2", "4+1", "1+4"] {
         let code: Code = code.parse()?;
         let mut coder = Coder::named(NamedBackend::default(), code);

@@ -1,16 +1,17 @@
-//! Counts its own runs in a cluster that is running already.
+//! Connects to a running cluster and increments a counter on each run.
 #![allow(clippy::disallowed_methods)]
 
 use distkv::{Client, Swap};
 
-/// Start `distkv cluster`, then run `cargo run --example connect`, or give it another cluster file.
+/// Start `distkv cluster`, then run `cargo run --example connect`. An optional argument names a
+/// different cluster file.
 pub fn main() -> Result<(), Box<dyn std::error::Error>> {
     let file = std::env::args().nth(1).unwrap_or_else(|| "distkv-cluster/cluster.toml".to_owned());
     println!("this is run {}", count(&Client::open(file)?)?);
     Ok(())
 }
 
-/// Adds one to a number that other programs may change at the same time.
+/// Atomically increments the counter, retrying if another client changes it concurrently.
 pub fn count(client: &Client) -> Result<u64, Box<dyn std::error::Error>> {
     loop {
         let (runs, version) = match client.get("runs")? {

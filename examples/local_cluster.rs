@@ -1,10 +1,10 @@
-//! Starts a cluster of three nodes in a temporary directory, and uses it with the async client.
+//! Starts a three-node cluster in a temporary directory and accesses it with the async client.
 
 use distkv::node::ThreadCluster;
 use distkv::{AsyncClient, Swap};
 use std::time::Duration;
 
-/// Run it with `cargo run --example local_cluster`.
+/// Run this example with `cargo run --example local_cluster`.
 #[tokio::main(flavor = "current_thread")]
 pub async fn main() -> Result<(), Box<dyn std::error::Error>> {
     let dir = tempfile::tempdir()?;
@@ -13,7 +13,7 @@ pub async fn main() -> Result<(), Box<dyn std::error::Error>> {
 
     let first = client.put("greeting", "hello").await?;
     let second = client.put("greeting", "hello again").await?;
-    // A writer with an old version is told the current one.
+    // A compare-and-set with an outdated version writes nothing and reports the current version.
     let late = client.compare_and_set("greeting", Some(first), "too late").await?;
     assert_eq!(late, Swap::Conflict(Some(second)));
     for entry in client.scan("", 10).await? {

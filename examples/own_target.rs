@@ -1,4 +1,4 @@
-//! Measures a store of your own with a YCSB workload. This store is a map in memory.
+//! Benchmarks a custom store, here an in-memory map, with a YCSB workload.
 
 use distkv::bench::{Phase, PhaseConfig, Workload, run_phase};
 use distkv::bench::{Target, TargetCompletion, TargetError, TargetOp, TargetOutcome};
@@ -32,14 +32,14 @@ impl Target for Store {
         self.completed.push(TargetCompletion { client, outcome, served_at: None, completed_at });
     }
 
-    /// A store on a network would wait for answers here, until `deadline` at most.
+    /// A networked store would block here until a response arrives or the deadline passes.
     fn wait(&mut self, done: &mut Vec<TargetCompletion>, _: Instant) -> Result<(), TargetError> {
         done.append(&mut self.completed);
         Ok(())
     }
 }
 
-/// Run it with `cargo run --example own_target`.
+/// Run this example with `cargo run --example own_target`.
 pub fn main() -> Result<(), Box<dyn std::error::Error>> {
     let (workload, _) = Workload::load(Path::new("workloada"), &[])?;
     let config = PhaseConfig { clients: 16, operations: Some(100_000), ..PhaseConfig::default() };

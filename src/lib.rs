@@ -1,26 +1,26 @@
-//! DistKV: a distributed key-value store that agrees by Multi-Paxos and stores its values
-//! erasure-coded, and the harness that measures it.
+//! DistKV is a distributed key-value store that combines Multi-Paxos with erasure coding. This
+//! crate contains its client library, the store itself and a benchmark harness.
 //!
 //! # Using a cluster
-//! `Client::open` takes the file of a running cluster, such as the one that `distkv cluster` writes.
-//! `AsyncClient` has the same methods as futures. With `Entry`, `Swap` and `Error`, these are all
-//! that most programs need. They are built with `default-features = false, features = ["client"]`.
+//! `Client::open` creates a blocking client from the cluster file of a running cluster, such as the
+//! file that `distkv cluster` writes. `AsyncClient` provides the same methods for asynchronous
+//! code. Most applications need only these two types, together with `Entry`, `Swap` and `Error`. To
+//! build them without the harness, use `default-features = false, features = ["client"]`.
 #![cfg_attr(
     feature = "client",
     doc = concat!("```no_run\n", include_str!("../examples/connect.rs"), "```")
 )]
 //!
-//! # Beyond that
-//! - `node::ThreadCluster` starts a cluster within a program, for its tests
+//! # Other entry points
+//! - `node::ThreadCluster` runs a cluster inside the current process, for tests
 //!   (`examples/local_cluster.rs`).
-//! - [`coding`] cuts values into shards and rebuilds them (`examples/codes.rs`).
-//! - `bench::Target` lets the load generator measure a store of your own
-//!   (`examples/own_target.rs`).
-//! - `policy::main` gives a replication policy of your own the whole command line
+//! - [`coding`] encodes values into shards and decodes them (`examples/codes.rs`).
+//! - `bench::Target` connects a custom store to the load generator (`examples/own_target.rs`).
+//! - `policy::main` runs the `distkv` command line with custom replication policies
 //!   (`examples/own-policy`).
 //!
-//! The other modules are the parts that the program `distkv` is made of. What they have released
-//! keeps working, but new programs should begin with the items above.
+//! The remaining modules are the components of the `distkv` binary. Their released items remain
+//! supported, but new code should start with the items above.
 #![allow(clippy::disallowed_methods, clippy::disallowed_types)]
 #![cfg_attr(test, allow(clippy::unwrap_used, clippy::cast_possible_truncation))]
 
@@ -38,21 +38,22 @@ pub use distkv_store::node;
 #[doc(inline)]
 pub use distkv_store::{AsyncClient, Client, Entry, Error, Swap};
 
-/// The durable log, and the real files that it can be on.
+/// The durable log and its storage backends.
 pub mod storage {
     pub use distkv_core::storage::*;
     #[cfg(feature = "client")]
     pub use distkv_store::system::{FileDisk, free_bytes};
 }
 
-/// What clients saw of a store, and the checkers that judge it.
+/// Client histories and their consistency checkers.
 pub mod history {
     #[cfg(feature = "edge")]
     pub use distkv_bench::{ReadError, read_file, read_lines};
     pub use distkv_core::history::*;
 }
 
-/// The parts below [`Client`] and [`AsyncClient`], and what the load generator drives.
+/// The lower-level clients on which [`Client`] and [`AsyncClient`] are built, and the targets of
+/// the load generator.
 #[cfg(feature = "client")]
 pub mod client {
     #[cfg(feature = "edge")]
@@ -62,7 +63,7 @@ pub mod client {
     pub use distkv_store::client::*;
 }
 
-/// Experiments: their files, their expansion to trials, and the runner.
+/// Experiment files, their expansion into trials, and the experiment runner.
 #[cfg(feature = "edge")]
 pub mod experiment {
     pub use crate::source;

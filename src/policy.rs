@@ -1,7 +1,8 @@
-//! A program with replication policies of its own, and the whole command line of `distkv`.
+//! Support for custom replication policies.
 //!
-//! The folder `examples/own-policy` is the template of such a program, and `docs/policies.md` leads
-//! from it to a figure.
+//! `main` runs the complete `distkv` command line with additional policies. The directory
+//! `examples/own-policy` is a template for such a binary, and `docs/policies.md` explains how to
+//! evaluate a new policy with it.
 
 use crate::coding::NamedBackend;
 use distkv_core::config::policies::register;
@@ -10,7 +11,10 @@ pub use distkv_core::config::policies::{Definition, Pick, PolicyInput};
 use distkv_experiment::trial::STORE_NAMES;
 use std::process::ExitCode;
 
-/// Runs the command line of `distkv`, with `policies` beside the built-in ones.
+/// Registers `policies` in addition to the built-in ones, and runs the `distkv` command line.
+///
+/// If the name of a policy is invalid or already in use, prints an error and returns a failure
+/// code.
 #[must_use]
 pub fn main(policies: &[Definition]) -> ExitCode {
     // Results and `sweep --baseline` have these names where they have those of policies.

@@ -1,17 +1,19 @@
-//! A digest of everything that the program is built from. The build script has this file too.
+//! A digest of the sources from which the binary is built. The build script also includes this
+//! file.
 
 use std::io;
 use std::path::{Path, PathBuf};
 use xxhash_rust::xxh3::Xxh3Default;
 
-/// What is built in, relative to the checkout.
+/// The files and directories that the digest covers, relative to the root of the checkout.
 pub const PARTS: [&str; 7] =
     [".cargo", "Cargo.lock", "Cargo.toml", "experiments", "scripts/build.rs", "src", "workloads"];
 
-/// 16 hexadecimal digits over names and contents of all files of [`PARTS`] below `root`.
+/// Returns a digest of the names and contents of all files in [`PARTS`] under `root`, as 16
+/// hexadecimal digits.
 ///
 /// # Errors
-/// Those of reading them.
+/// Fails if a file or directory cannot be read.
 pub fn digest(root: &Path) -> io::Result<String> {
     let mut files = Vec::new();
     for part in PARTS {

@@ -1,10 +1,13 @@
-//! The load generator: runs YCSB workloads against any store that implements [`Target`].
+//! The load generator, which runs YCSB workloads against any store that implements [`Target`].
 //!
-//! A [`Workload`] is read from property files. [`run_phase`] runs it in many sessions on one
-//! thread, as a closed loop or, at a target rate, as an open one. Its [`Measurement`] is written as a
-//! [`BenchReport`]. Failed operations count neither in the throughput nor in the latency of
-//! successful ones. Only the module [`targets`] depends on particular stores. Source: YCSB's core
-//! workload, whose property names and defaults are kept; additional ones are called `distkv.*`.
+//! A [`Workload`] is read from property files. [`run_phase`] runs it with many client sessions on
+//! one thread, either as a closed loop or as an open loop with a target rate. The resulting
+//! [`Measurement`] is serialised as a [`BenchReport`]. Failed operations are excluded from the
+//! throughput, and their latencies are recorded separately. Only the [`targets`] module depends on
+//! specific stores.
+//!
+//! The workload model is YCSB's core workload, with the same property names and defaults.
+//! Additional properties are named `distkv.*`.
 #![allow(clippy::disallowed_methods, clippy::disallowed_types)]
 #![cfg_attr(test, allow(clippy::unwrap_used, clippy::cast_possible_truncation))]
 

@@ -1,9 +1,10 @@
-//! Released names that this crate does not use itself.
+//! Items that are kept for compatibility and are not used by this crate.
 
 pub use crate::HistoryWriter as History;
 pub use crate::OperationKind as Metric;
 
-/// The number of rising pairs minus the number of falling ones: the sum S of Mann and Kendall.
+/// Returns the Mann-Kendall statistic S: the number of increasing pairs minus the number of
+/// decreasing pairs.
 pub fn mann_kendall<T: PartialOrd>(series: &[T]) -> i64 {
     let mut sum = 0;
     for (index, earlier) in series.iter().enumerate() {

@@ -1,28 +1,29 @@
-//! Reads numbers with units, if their meaning is clear, for options, workloads and experiments.
+//! Parses numbers with units in command-line options, workloads and experiment files.
 //!
-//! `10k` records are 10,000. `10kB` and `10KB` are 10,000 bytes, but `10k` bytes are 10,240, as in
-//! dd, fio and the names of our workloads.
+//! As a count, `10k` is 10,000. As a size, `10kB` and `10KB` are 10,000 bytes, but `10k` is 10,240
+//! bytes, as in dd, fio and the names of the built-in workloads.
 
 use std::time::Duration;
 
-/// What a number measures, and in which unit it is wanted.
+/// The unit to which a parsed quantity is converted.
 #[derive(Clone, Copy, Debug, PartialEq, Eq)]
 #[non_exhaustive]
 #[expect(missing_docs, reason = "the names are those of the units")]
 pub enum Unit {
     Bytes,
     Seconds,
-    /// It refuses the unit `m`, which may be a mistyped `ms`.
+    /// Milliseconds. The suffix `m` is rejected, because it may be a mistyped `ms`.
     Millis,
     Percent,
-    /// From 0 to 1.
+    /// A fraction from 0 to 1.
     Share,
     MbitPerSecond,
     PerSecond,
 }
 
 impl Unit {
-    /// The number in `text`, converted to this unit; None unless it has a unit that fits.
+    /// Parses `text` and converts it to this unit. Returns `None` unless it has a compatible unit
+    /// suffix.
     pub fn read(self, text: &str) -> Option<f64> {
         let (units, own) = self.table();
         let text = match self {
@@ -34,12 +35,12 @@ impl Unit {
         Some(number(text, units)? / own)
     }
 
-    /// Like [`Self::read`], but a number alone counts in this unit.
+    /// Parses `text` like [`Self::read`], but interprets a number without a suffix in this unit.
     pub fn read_or_plain(self, text: &str) -> Option<f64> {
         number(text, &[("", 1.0)]).or_else(|| self.read(text))
     }
 
-    /// The usual units that fit, for messages.
+    /// Returns a list of common compatible suffixes, for error messages.
     pub const fn examples(self) -> &'static str {
         match self {
             Self::Bytes => "B, KiB, MiB, GiB, kB, MB, GB",
@@ -64,38 +65,39 @@ impl Unit {
     }
 }
 
-/// A time, such as `30s`, `2.5 min`, `500ms` or `1h`. A number without a unit counts in units of
-/// `plain`.
+/// Parses a duration, such as `30s`, `2.5 min`, `500ms` or `1h`. A number without a unit is a
+/// multiple of `plain`.
 pub fn time(text: &str, plain: Duration) -> Option<Duration> {
     let seconds =
         number(text, &[("", plain.as_secs_f64())]).or_else(|| Unit::Seconds.read(text))?;
     Duration::try_from_secs_f64(seconds).ok().filter(|span| *span <= TIME_MAX)
 }
 
-/// A count, such as `5000`, `5k`, `2M` or `1e6`.
+/// Parses a count, such as `5000`, `5k`, `2M` or `1e6`.
 pub fn count(text: &str) -> Option<u64> {
     let units = [("", 1.0), ("k", 1e3), ("K", 1e3), ("M", 1e6), ("G", 1e9)];
     text.trim().parse().ok().or_else(|| whole(number(text, &units)?))
 }
 
-/// A length in bytes, such as `100`, `100 B`, `64KiB` or `1MiB`.
+/// Parses a size in bytes, such as `100`, `100 B`, `64KiB` or `1MiB`.
 pub fn bytes(text: &str) -> Option<u64> {
     text.trim().parse().ok().or_else(|| whole(Unit::Bytes.read_or_plain(text)?))
 }
 
-/// A share, such as `0.5` or `50%`.
+/// Parses a fraction, such as `0.5` or `50%`.
 pub fn share(text: &str) -> Option<f64> {
     Unit::Share.read_or_plain(text)
 }
 
-/// A rate, such as `5000`, `5k`, `5000/s` or `5000 ops/s`.
+/// Parses a rate, such as `5000`, `5k`, `5000/s` or `5000 ops/s`.
 pub fn rate(text: &str) -> Option<f64> {
     let text = text.trim();
     let each = text.strip_suffix("ops/s").or_else(|| text.strip_suffix("/s")).unwrap_or(text);
     number(each, &[("", 1.0), ("k", 1e3), ("K", 1e3), ("M", 1e6)])
 }
 
-/// The number in `text`, times the factor of its unit, which is `""` for a number alone.
+/// Parses a number with one of the suffixes in `units` and multiplies it by that suffix's factor.
+/// The suffix `""` matches a plain number.
 pub fn number(text: &str, units: &[(&str, f64)]) -> Option<f64> {
     let text = text.trim();
     units.iter().find_map(|(unit, factor)| {

@@ -1,22 +1,23 @@
-//! Results, their statistics, and the figures drawn from them.
+//! Statistical analysis of results, and the figures and reports that are generated from them.
 //!
-//! The crate runs no trials: it reads result files alone, and the same files give the same bytes.
-//! [`folder::RunFolder`] turns the folder of a run into verdicts, figures and the report.
+//! This crate runs no trials. It only reads result files, and the same files always produce
+//! identical output. [`folder::RunFolder`] turns the directory of a run into verdicts, figures and
+//! a report.
 //!
-//! The folders of the source are layers, and each imports only those before it:
+//! The source directories form layers, each of which imports only earlier ones:
 //!
-//! 1. `format` and `statistics`: numbers, escaping and tables; tests of paired trials.
-//! 2. `trials`: results with their parameters parsed, grouped into points.
+//! 1. `format` and `statistics`: number formatting, escaping and tables; tests on paired trials.
+//! 2. `trials`: results with parsed parameters, grouped into points.
 //! 3. `names`: the names of systems, conditions and metrics.
 //! 4. `figures`: the data of figures.
 //! 5. `analysis`: points, comparisons, predictions and the quality of a run, as typed values.
-//! 6. `text`: captions, answers and tables in words.
-//! 7. `model`: the report, which holds all of that for one run.
-//! 8. `render`: a figure as a drawing and as tables.
-//! 9. `output`: the terminal, Markdown, HTML, LaTeX and JSON, each of which reads the report.
-//! 10. [`folder`]: reads a run, and writes its files.
+//! 6. `text`: the wording of captions, answers and tables.
+//! 7. `model`: the report, which holds all of the above for one run.
+//! 8. `render`: the rendering of a figure as a drawing and as tables.
+//! 9. `output`: the terminal, Markdown, HTML, LaTeX and JSON outputs of the report.
+//! 10. [`folder`]: reading a run and writing its files.
 //!
-//! All other public modules are released paths, which `old_names` keeps working.
+//! All other public modules are kept for compatibility and are implemented in `old_names`.
 #![allow(clippy::disallowed_methods, clippy::disallowed_types)]
 #![cfg_attr(test, allow(clippy::unwrap_used, clippy::cast_possible_truncation))]
 

@@ -1,7 +1,7 @@
-//! A small HTTP/1.1 server for monitoring: `GET`, `HEAD` and `OPTIONS`, one request per connection.
+//! A minimal HTTP/1.1 server for metrics and health checks.
 //!
-//! It serves metrics and health checks only. The number of connections, the length of a request and
-//! its duration are bounded.
+//! The server supports `GET`, `HEAD` and `OPTIONS`, with one request per connection. It limits the
+//! number of connections as well as the size and duration of each request.
 
 use crate::system::descriptors::SHARES;
 use crate::system::logging::FailedAccepts;
@@ -22,12 +22,12 @@ pub struct Response {
 }
 
 impl Response {
-    /// A plain-text response.
+    /// Creates a plain-text response.
     pub fn text(status: u16, body: impl Into<String>) -> Self {
         Self { status, content_type: "text/plain; charset=utf-8", body: body.into() }
     }
 
-    /// Metrics in Prometheus' text format.
+    /// Creates a response for metrics in the Prometheus text format.
     #[must_use]
     pub const fn metrics(body: String) -> Self {
         Self { status: 200, content_type: "text/plain; version=0.0.4; charset=utf-8", body }
@@ -52,7 +52,7 @@ impl Response {
     }
 }
 
-/// Serves the requests at `listener`. `answer` maps a path to its response; `None` means 404.
+/// Serves requests on `listener`. `answer` maps a path to its response, or to `None` for a 404.
 pub async fn serve<F: Future<Output = Option<Response>> + Send>(
     listener: TcpListener,
     answer: impl Fn(String) -> F + Clone + Send + Sync + 'static,

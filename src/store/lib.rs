@@ -1,10 +1,13 @@
-//! Nodes and clients of DistKV: the core's state machines on real sockets, disks and clocks.
+//! DistKV nodes and clients, which run the core's state machines on real sockets, disks and clocks.
 //!
-//! Programs use a cluster through [`Client`] or [`AsyncClient`].
+//! Applications access a cluster through [`Client`] or [`AsyncClient`].
 //!
-//! [`system`] holds what nodes and clients both need from the operating system, [`client`] is the
-//! client library, [`node`] has the node process and the launchers of local clusters, and [`http`]
-//! is the server for monitoring. The protocol is in [`distkv_core::replica`].
+//! - [`client`] contains the lower-level clients.
+//! - [`node`] contains the node process and the launchers for local clusters.
+//! - [`http`] is the server for the monitoring endpoints.
+//! - [`system`] contains the operating system interfaces that nodes and clients share.
+//!
+//! The protocol is implemented in [`distkv_core::replica`].
 #![allow(clippy::disallowed_methods, clippy::disallowed_types)]
 #![cfg_attr(test, allow(clippy::unwrap_used, clippy::cast_possible_truncation))]
 

@@ -13,32 +13,34 @@ use std::path::Path;
 use std::sync::Arc;
 use std::time::Duration;
 
-/// Why a client cannot be opened, or an operation has failed. Only after
-/// [`Error::OutcomeUnknown`] may something have been written.
+/// An error from creating a client or from running an operation.
+///
+/// After [`Error::OutcomeUnknown`], a write may or may not have been applied. After any other
+/// error, nothing was written.
 #[derive(Debug, thiserror::Error)]
 #[non_exhaustive]
 pub enum Error {
-    /// The cluster file or its key file cannot be used.
+    /// The cluster file or its key file is unreadable or invalid.
     #[error(transparent)]
     ClusterFile(#[from] ClusterFileError),
-    /// The system provides no socket or thread.
+    /// The client could not be set up, usually because a socket or thread could not be created.
     #[error(transparent)]
     System(#[from] DriverError),
-    /// A read got no answer in time.
+    /// A read timed out. It is safe to retry.
     #[error("no answer in time: check the cluster with 'distkv status'")]
     TimedOut,
-    /// A write got no answer in time. It may have taken effect, or may still do so.
+    /// A write timed out. It may have been applied, or may still be applied later.
     #[error(
         "no answer in time: the write may or may not have been applied; read the key to find out"
     )]
     OutcomeUnknown,
-    /// The cluster has refused the operation.
+    /// The operation was rejected, for example because the value is too large or a disk is full.
     #[error("{}", RequestError::Refused(*.0))]
     Refused(Refusal),
-    /// This client has too many operations under way.
+    /// The client has too many operations in flight. Retry when some of them have completed.
     #[error("{}", RequestError::Overloaded)]
     Overloaded,
-    /// The client's thread has ended.
+    /// The client's background thread has terminated. Create a new client to continue.
     #[error("{}", RequestError::Closed)]
     Closed,
 }
@@ -58,7 +60,7 @@ impl Error {
     }
 }
 
-/// A key with its value.
+/// A key with its value and version, as returned by `get` and `scan`.
 #[derive(Clone, Debug, PartialEq, Eq)]
 #[non_exhaustive]
 pub struct Entry {
@@ -66,68 +68,98 @@ pub struct Entry {
     pub key: Bytes,
     /// The value.
     pub value: Bytes,
-    /// The version of the value, which grows with each write of the key.
+    /// The version of the value, for use with `compare_and_set`. Every write of the key increases
+    /// it, but not necessarily by one.
     pub version: u64,
 }
 
-/// The result of a compare-and-set.
+/// The result of a compare-and-set operation.
 #[derive(Clone, Copy, Debug, PartialEq, Eq)]
 #[non_exhaustive]
 #[must_use = "the value may not have been written"]
 pub enum Swap {
-    /// The value was written, and has this version.
+    /// The value was written. Contains the new version.
     Written(u64),
-    /// Nothing was written, because the key has this version, or none if it does not exist.
+    /// Nothing was written because the key did not have the expected version. Contains the current
+    /// version, or `None` if the key does not exist.
     Conflict(Option<u64>),
 }
 
-/// A client for async programs, within any runtime. Its clones share one socket and one thread.
+/// An asynchronous client of a DistKV cluster.
+///
+/// The client locates the leader and retries requests automatically, including across a failover.
+/// All operations are linearizable, and each write is applied at most once. Concurrent operations
+/// may take effect in any order.
+///
+/// The client performs its I/O on a background thread, so it works with any async runtime. Clones
+/// share that thread and its socket. [`Client`] is the blocking equivalent.
 #[derive(Clone, Debug)]
 pub struct AsyncClient(client::AsyncClient);
 
 impl AsyncClient {
-    /// A client of the cluster that `cluster_file` describes, whose operations end after 30 s. This
-    /// only reads the file and its keys; the first operation reaches the nodes.
+    /// Creates a client of the cluster that `cluster_file` describes, with an operation timeout of
+    /// 30 seconds.
+    ///
+    /// The nodes are not contacted until the first operation, so this succeeds even if the cluster
+    /// is down.
+    ///
+    /// # Errors
+    /// Returns [`Error::ClusterFile`] if the cluster file or its key file is unreadable or invalid,
+    /// and [`Error::System`] if a socket or thread cannot be created.
     pub fn open(cluster_file: impl AsRef<Path>) -> Result<Self, Error> {
         let cluster = Arc::new(read_cluster_file(cluster_file.as_ref())?);
         Self::connect(&cluster, ClientOptions::default().deadline)
     }
 
-    /// A client whose operations end after `timeout`. [`read_cluster_file`] gives a `cluster`.
+    /// Creates a client of `cluster` whose operations time out after `timeout`.
+    ///
+    /// Use [`read_cluster_file`] to load the configuration. The nodes are not contacted until the
+    /// first operation.
+    ///
+    /// # Errors
+    /// Returns [`Error::System`] if the configuration is invalid, or if a socket or thread cannot
+    /// be created.
     pub fn connect(cluster: &Arc<ClusterConfig>, timeout: Duration) -> Result<Self, Error> {
         // Nodes keep a bounded number of sessions, so a client takes few.
         let options = ClientOptions { deadline: timeout, sessions: 16, ..ClientOptions::default() };
         Ok(Self(client::AsyncClient::connect(cluster, options)?))
     }
 
-    /// Sets the nodes that answer the reads of this client and its clones. They stay linearizable.
+    /// Selects which nodes serve the reads of this client and its clones.
+    ///
+    /// The default is the leader. Reads are linearizable with every setting.
     pub fn set_read_from(&self, from: ReadFrom) {
         self.0.set_read_from(from);
     }
 
-    /// Sets the nodes that take the large puts of this client and its clones, with equal guarantees.
+    /// Selects which nodes accept the large writes of this client and its clones.
+    ///
+    /// The default is the leader. The guarantees are the same with every setting.
     pub fn set_write_to(&self, to: WriteTo) {
         self.0.set_write_to(to);
     }
 
-    /// The entry of `key`; `None` if the key does not exist.
+    /// Returns the entry for `key`, or `None` if the key does not exist.
     pub async fn get(&self, key: impl AsRef<[u8]>) -> Result<Option<Entry>, Error> {
         let key = owned(key);
         let found = self.0.get(key.clone()).await.map_err(Error::of_read)?;
         Ok(found.map(|(version, value)| Entry { key, value, version }))
     }
 
-    /// Writes `key`. Returns the new version.
+    /// Stores `value` under `key`, replacing any existing value, and returns the new version.
     pub async fn put(&self, key: impl AsRef<[u8]>, value: impl Into<Bytes>) -> Result<u64, Error> {
         self.0.put(owned(key), value).await.map_err(Error::of_write)
     }
 
-    /// Removes `key`. Returns true if it existed.
+    /// Deletes `key` and returns whether it existed.
     pub async fn delete(&self, key: impl AsRef<[u8]>) -> Result<bool, Error> {
         Ok(self.0.delete(owned(key)).await.map_err(Error::of_write)?.is_some())
     }
 
-    /// Writes `key` if it has the version `expected`, or with `None` if it does not exist.
+    /// Atomically stores `value` under `key` if the current version of the key is `expected`.
+    ///
+    /// Pass `None` to write only if the key does not exist. A version mismatch is reported as
+    /// [`Swap::Conflict`], not as an error.
     pub async fn compare_and_set(
         &self,
         key: impl AsRef<[u8]>,
@@ -141,55 +173,86 @@ impl AsyncClient {
         })
     }
 
-    /// Up to `limit` entries from the key `start` on, in the order of their keys. Large values
-    /// shorten a page, so that only an empty page is the last.
+    /// Returns up to `limit` entries in ascending key order, starting at `start` (inclusive).
+    ///
+    /// If the values are large, a page may contain fewer than `limit` entries even though more
+    /// exist. Only an empty page marks the end. To fetch the next page, append a zero byte to the
+    /// last key and pass it as `start`.
     pub async fn scan(&self, start: impl AsRef<[u8]>, limit: u32) -> Result<Vec<Entry>, Error> {
         let rows = self.0.scan(owned(start), limit).await.map_err(Error::of_read)?.into_iter();
         Ok(rows.map(|row| Entry { key: row.key, value: row.value, version: row.version }).collect())
     }
 }
 
-/// A client whose calls block. Any number of threads may share it.
+/// A blocking client of a DistKV cluster.
+///
+/// The client locates the leader and retries requests automatically, including across a failover.
+/// All operations are linearizable, and each write is applied at most once.
+///
+/// Any number of threads may use a client concurrently. Clones share one socket and one background
+/// thread. [`AsyncClient`] is the asynchronous equivalent.
 #[derive(Clone, Debug)]
 pub struct Client(AsyncClient);
 
 impl Client {
-    /// As [`AsyncClient::open`]: a client of the cluster that `cluster_file` describes.
+    /// Creates a client of the cluster that `cluster_file` describes, with an operation timeout of
+    /// 30 seconds.
+    ///
+    /// The nodes are not contacted until the first operation, so this succeeds even if the cluster
+    /// is down.
+    ///
+    /// # Errors
+    /// Returns [`Error::ClusterFile`] if the cluster file or its key file is unreadable or invalid,
+    /// and [`Error::System`] if a socket or thread cannot be created.
     pub fn open(cluster_file: impl AsRef<Path>) -> Result<Self, Error> {
         AsyncClient::open(cluster_file).map(Self)
     }
 
-    /// As [`AsyncClient::connect`]: a client whose operations end after `timeout`.
+    /// Creates a client of `cluster` whose operations time out after `timeout`.
+    ///
+    /// Use [`read_cluster_file`] to load the configuration. The nodes are not contacted until the
+    /// first operation.
+    ///
+    /// # Errors
+    /// Returns [`Error::System`] if the configuration is invalid, or if a socket or thread cannot
+    /// be created.
     pub fn connect(cluster: &Arc<ClusterConfig>, timeout: Duration) -> Result<Self, Error> {
         AsyncClient::connect(cluster, timeout).map(Self)
     }
 
-    /// Sets the nodes that answer the reads of this client and its clones. They stay linearizable.
+    /// Selects which nodes serve the reads of this client and its clones.
+    ///
+    /// The default is the leader. Reads are linearizable with every setting.
     pub fn set_read_from(&self, from: ReadFrom) {
         self.0.set_read_from(from);
     }
 
-    /// Sets the nodes that take the large puts of this client and its clones, with equal guarantees.
+    /// Selects which nodes accept the large writes of this client and its clones.
+    ///
+    /// The default is the leader. The guarantees are the same with every setting.
     pub fn set_write_to(&self, to: WriteTo) {
         self.0.set_write_to(to);
     }
 
-    /// The entry of `key`; `None` if the key does not exist.
+    /// Returns the entry for `key`, or `None` if the key does not exist.
     pub fn get(&self, key: impl AsRef<[u8]>) -> Result<Option<Entry>, Error> {
         wait_for(self.0.get(key))
     }
 
-    /// Writes `key`. Returns the new version.
+    /// Stores `value` under `key`, replacing any existing value, and returns the new version.
     pub fn put(&self, key: impl AsRef<[u8]>, value: impl Into<Bytes>) -> Result<u64, Error> {
         wait_for(self.0.put(key, value))
     }
 
-    /// Removes `key`. Returns true if it existed.
+    /// Deletes `key` and returns whether it existed.
     pub fn delete(&self, key: impl AsRef<[u8]>) -> Result<bool, Error> {
         wait_for(self.0.delete(key))
     }
 
-    /// Writes `key` if it has the version `expected`, or with `None` if it does not exist.
+    /// Atomically stores `value` under `key` if the current version of the key is `expected`.
+    ///
+    /// Pass `None` to write only if the key does not exist. A version mismatch is reported as
+    /// [`Swap::Conflict`], not as an error.
     pub fn compare_and_set(
         &self,
         key: impl AsRef<[u8]>,
@@ -199,7 +262,11 @@ impl Client {
         wait_for(self.0.compare_and_set(key, expected, value))
     }
 
-    /// As [`AsyncClient::scan`]: up to `limit` entries from the key `start` on.
+    /// Returns up to `limit` entries in ascending key order, starting at `start` (inclusive).
+    ///
+    /// If the values are large, a page may contain fewer than `limit` entries even though more
+    /// exist. Only an empty page marks the end. To fetch the next page, append a zero byte to the
+    /// last key and pass it as `start`.
     pub fn scan(&self, start: impl AsRef<[u8]>, limit: u32) -> Result<Vec<Entry>, Error> {
         wait_for(self.0.scan(start, limit))
     }

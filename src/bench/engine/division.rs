@@ -6,8 +6,8 @@ use crate::workload::offered::{OfferedLoad, RateStep};
 use std::time::Duration;
 
 impl PhaseConfig {
-    /// The configuration of generator `index` of `count`: its sessions, the operations of these
-    /// sessions, and an equal share of the offered load.
+    /// Returns the configuration for generator `index` of `count`, with its share of the sessions,
+    /// the operations of those sessions, and an equal share of the offered load.
     pub fn part(&self, index: usize, count: usize) -> Self {
         let upto = |index: usize| self.clients * index / count;
         let (from, to) = (upto(index), upto(index + 1));
@@ -23,8 +23,8 @@ impl PhaseConfig {
         }
     }
 
-    /// The delay of generator `index` after the first one. At a constant rate, the due times of all
-    /// generators together are then at equal intervals.
+    /// Returns the start delay of generator `index` relative to the first one. At a constant rate,
+    /// these delays space the operations of all generators evenly.
     pub fn part_delay(&self, index: usize) -> Duration {
         match self.offered {
             Some(OfferedLoad::Constant(rate)) => Duration::from_secs_f64(index as f64 / rate),
@@ -57,7 +57,8 @@ impl OfferedLoad {
 }
 
 impl Workload {
-    /// This workload for generator `index` of several, each of which inserts its own records.
+    /// Returns the workload for generator `index` of several, so that each inserts distinct
+    /// records.
     pub fn part(&self, index: usize) -> Self {
         if index == 0 {
             return self.clone();

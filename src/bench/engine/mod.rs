@@ -39,11 +39,13 @@ use phase::{BenchError, PhaseConfig, PhaseEnd, Progress};
 use std::time::{Duration, Instant};
 use timer_slack::ShortTimerSlack;
 
-/// Prepares a phase, and runs it from when `wait` returns until its end or until `stop` is set.
-/// `progress` is called about once a second.
+/// Runs a phase and returns its measurements together with its details.
+///
+/// The phase is prepared first, starts when `wait` returns, and runs until it completes or `stop`
+/// is set. `progress` is called about once per second.
 ///
 /// # Errors
-/// [`BenchError`] when the phase cannot begin.
+/// Returns [`BenchError`] if the phase cannot start.
 pub fn run_phase_in_detail(
     target: &mut dyn Target,
     workload: &Workload,
@@ -238,10 +240,11 @@ impl<'a> Engine<'a> {
     }
 }
 
-/// Runs one phase of `workload` against `target`, calling `progress` about once a second.
+/// Runs one phase of `workload` against `target`, calling `progress` about once per second.
 ///
 /// # Errors
-/// [`BenchError`] when the store or the history's file fails as a whole, or the run has no end.
+/// Returns [`BenchError`] if the target fails as a whole, the history cannot be written, or the
+/// configuration limits neither the duration nor the number of operations.
 pub fn run_phase(
     target: &mut dyn Target,
     workload: &Workload,
@@ -254,11 +257,10 @@ pub fn run_phase(
     end.finished().map(PhaseReport::from)
 }
 
-/// Runs a phase until its end or until `stop` is set. The result has the measurements in either
-/// case.
+/// Runs a phase until it completes or `stop` is set, and returns the measurements in either case.
 ///
 /// # Errors
-/// [`BenchError`] when the phase cannot begin.
+/// Returns [`BenchError`] if the phase cannot start.
 pub fn run_phase_until(
     target: &mut dyn Target,
     workload: &Workload,
@@ -271,10 +273,11 @@ pub fn run_phase_until(
     Ok(run_phase_in_detail(target, workload, (phase, config), history, &|| {}, progress, stop)?.0)
 }
 
-/// Prepares a phase, and runs it when `wait` returns, so that several generators begin together.
+/// Prepares a phase and starts it when `wait` returns, so that several generators can start
+/// together.
 ///
 /// # Errors
-/// [`BenchError`] when the phase cannot begin.
+/// Returns [`BenchError`] if the phase cannot start.
 pub fn run_phase_after(
     wait: &dyn Fn(),
     target: &mut dyn Target,

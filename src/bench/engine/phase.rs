@@ -9,7 +9,7 @@ use serde::{Deserialize, Serialize};
 use std::time::Duration;
 use thiserror::Error;
 
-/// The reason why a phase could not start or could not be finished.
+/// The reason why a phase could not start or complete.
 #[derive(Debug, Error)]
 #[expect(missing_docs, reason = "the messages describe the variants and their fields")]
 pub enum BenchError {
@@ -27,17 +27,17 @@ pub enum BenchError {
     Stopped,
 }
 
-/// The end of a phase, whether it was finished or broken off.
+/// The result of a phase that completed or was aborted.
 #[derive(Debug)]
 pub struct PhaseEnd {
-    /// All measurements. If the phase was broken off, the window ends at that time.
+    /// The measurements. If the phase was aborted, the measurement window ends at that time.
     pub measurement: Measurement,
-    /// The reason, if the phase was broken off.
+    /// The error that aborted the phase, if any.
     pub broken_off: Option<BenchError>,
 }
 
 impl PhaseEnd {
-    /// The measurement, unless the phase was broken off.
+    /// Returns the measurement, or the error if the phase was aborted.
     pub fn finished(self) -> Result<Measurement, BenchError> {
         self.broken_off.map_or(Ok(self.measurement), Err)
     }
@@ -46,30 +46,31 @@ impl PhaseEnd {
 /// The configuration of a phase.
 #[derive(Clone, Debug, PartialEq, Serialize, Deserialize)]
 pub struct PhaseConfig {
-    /// Number of sessions.
+    /// Number of client sessions, each with at most one operation in flight.
     pub clients: usize,
-    /// Seed of all randomness of the phase.
+    /// The seed for all random choices in the phase.
     pub seed: u64,
     /// Length of the warm-up, which is not measured. The load phase has none.
     pub warmup: Duration,
     /// Number of operations to start after the warm-up. The load phase ignores it and inserts all
     /// its records.
     pub operations: Option<u64>,
-    /// Length of the measured window. If `operations` is set, too, the window ends at the limit
-    /// that is reached first.
+    /// Length of the measurement window. If `operations` is also set, the window ends at whichever
+    /// limit is reached first.
     pub duration: Option<Duration>,
-    /// The load of an open loop, or `None` for a closed loop. The load phase ignores it. Steps and
-    /// traces end the window when they end.
+    /// The offered load of an open loop, or `None` for a closed loop. The load phase ignores it.
+    /// The measurement window ends no later than a step sequence or a trace does.
     pub offered: Option<OfferedLoad>,
-    /// Time to wait at the end for outstanding operations before they count as lost.
+    /// How long to wait for operations in flight at the end of the phase before counting them as
+    /// lost.
     pub drain_limit: Duration,
     /// Length of an interval of the time series.
     pub series_interval: Duration,
 }
 
 impl PhaseConfig {
-    /// The time limit of the measured window, if there is one: `duration` or the length of all
-    /// steps, whichever is shorter.
+    /// Returns the time limit of the measurement window, if any: the shorter of `duration` and the
+    /// total length of the rate steps.
     pub fn window(&self) -> Option<Duration> {
         let own = match &self.offered {
             Some(load @ OfferedLoad::Steps(_)) => load.duration(),
@@ -117,7 +118,7 @@ impl Default for PhaseConfig {
 /// The progress of a phase.
 #[derive(Clone, Copy, Debug, PartialEq)]
 pub struct Progress {
-    /// Load or run.
+    /// The phase that is running.
     pub phase: Phase,
     /// Time since the start of the phase, including the warm-up.
     pub elapsed: Duration,

@@ -15,8 +15,8 @@ use crate::workload::Workload;
 use crate::workload::kinds::Phase;
 use std::time::Duration;
 
-/// Runs the load of `config` until the store is steady, or for `limit`, but for at least five
-/// windows.
+/// Runs the load of `config` until the store reaches a steady state or `limit` elapses. The warm-up
+/// lasts at least five one-second windows.
 pub fn warm_up_until_steady(
     target: &mut dyn Target,
     workload: &Workload,
@@ -27,7 +27,7 @@ pub fn warm_up_until_steady(
     warm_up_until_stopped(target, workload, config, limit, progress, None)
 }
 
-/// Like [`warm_up_until_steady`], but ends when `stop` is set.
+/// Warms up like [`warm_up_until_steady`], but also stops when `stop` is set.
 pub fn warm_up_until_stopped(
     target: &mut dyn Target,
     workload: &Workload,

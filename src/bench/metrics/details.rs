@@ -7,11 +7,11 @@ use crate::workload::kinds::OperationKind;
 use serde::{Deserialize, Serialize};
 use std::collections::BTreeMap;
 
-/// The details of one phase. They are not part of `bench --json`.
+/// Additional details of one phase, which are not included in `bench --json`.
 #[derive(Clone, Debug, Default, PartialEq, Eq, Serialize, Deserialize)]
 #[non_exhaustive]
 pub struct PhaseDetails {
-    /// What the store said at the first error of each kind.
+    /// The store's message for the first error of each kind.
     pub error_texts: BTreeMap<String, String>,
     /// For each interval of the time series, its histograms by their tags. They are text, because
     /// that takes far less memory. Empty unless the workload asks for `hdrhistogram.fileoutput`.
@@ -19,10 +19,10 @@ pub struct PhaseDetails {
 }
 
 impl PhaseDetails {
-    /// Adds the details of another generator that has run in step.
+    /// Merges the details of another generator that ran concurrently.
     ///
     /// # Errors
-    /// If a histogram cannot be read.
+    /// Fails if a histogram cannot be decoded.
     pub fn add(&mut self, other: Self) -> Result<(), HistogramError> {
         self.error_texts.extend(other.error_texts);
         self.intervals.resize(self.intervals.len().max(other.intervals.len()), BTreeMap::new());

@@ -12,7 +12,7 @@ use std::ops::Deref;
 use std::time::Duration;
 use thiserror::Error;
 
-/// A full histogram of latencies in nanoseconds. In files, it is HdrHistogram V2 in base64.
+/// A histogram of latencies in nanoseconds, serialised as base64-encoded HdrHistogram V2.
 #[derive(Clone, Debug, PartialEq, Deserialize)]
 #[serde(try_from = "String")]
 pub struct Latencies(Histogram<u64>);
@@ -52,7 +52,7 @@ impl Latencies {
         new
     }
 
-    /// The sum of all histograms, or `None` if there are none.
+    /// Merges all histograms into one, or returns `None` if there are none.
     pub fn sum<'a>(all: impl IntoIterator<Item = &'a Self>) -> Option<Self> {
         let mut all = all.into_iter();
         let mut sum = all.next()?.clone();
@@ -96,7 +96,7 @@ impl Serialize for Latencies {
     }
 }
 
-/// Statistics of latencies, in microseconds.
+/// Summary statistics of latencies, in microseconds.
 #[derive(Clone, Debug, Default, PartialEq, Serialize, Deserialize)]
 #[expect(missing_docs, reason = "the usual statistics by their usual names")]
 pub struct LatencySummary {
@@ -112,7 +112,7 @@ pub struct LatencySummary {
 }
 
 impl LatencySummary {
-    /// The statistics of a histogram in nanoseconds.
+    /// Summarises a histogram whose values are in nanoseconds.
     pub fn of(histogram: &Histogram<u64>) -> Self {
         if histogram.is_empty() {
             return Self::default();
@@ -146,13 +146,13 @@ pub fn value_at_percentile(histogram: &Histogram<u64>, percent: f64) -> u64 {
     histogram.value_at_quantile((rank - 0.5) / count)
 }
 
-/// A text that is not a valid histogram.
+/// An error from decoding a histogram.
 #[derive(Debug, Error)]
 #[error("not a histogram: {0}; expected HdrHistogram V2 in base64")]
 pub struct HistogramError(String);
 
-/// Reads a histogram from its text form in files. `text` may also be a [`Latencies`], which is
-/// displayed in this form.
+/// Decodes a base64-encoded HdrHistogram V2. `text` may also be a [`Latencies`], which is displayed
+/// in this encoding.
 pub fn decode_histogram(text: impl fmt::Display) -> Result<Histogram<u64>, HistogramError> {
     let bytes =
         STANDARD.decode(text.to_string()).map_err(|error| HistogramError(error.to_string()))?;
@@ -161,7 +161,7 @@ pub fn decode_histogram(text: impl fmt::Display) -> Result<Histogram<u64>, Histo
         .map_err(|error| HistogramError(format!("{error:?}")))
 }
 
-/// The text form of a histogram in files: HdrHistogram V2 in base64.
+/// Encodes a histogram as HdrHistogram V2 in base64.
 pub fn encode_histogram(histogram: &Histogram<u64>) -> String {
     let mut bytes = Vec::new();
     let written = V2Serializer::new().serialize(histogram, &mut bytes);

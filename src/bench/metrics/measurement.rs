@@ -1,8 +1,9 @@
-//! The one model of what a phase measured: live histograms and named counters.
+//! The in-memory model of a phase's measurements: histograms and named counters.
 //!
-//! The generator fills it, a trial adds what its processes counted, and the measurements of several
-//! generators add up. It holds nothing that can be derived. Each file format is a serialization of
-//! it: [`crate::PhaseReport`] for `distkv bench`, and the phases of trial results.
+//! The load generator fills it in, and a trial adds the counters of its processes. The measurements
+//! of several generators can be summed. Derived values are not stored. Each file format is a
+//! serialisation of this model: [`crate::PhaseReport`] for `distkv bench`, and the phases in trial
+//! results.
 
 use super::latencies::{HistogramError, Latencies};
 use super::series::{ByKind, SeriesPoint};
@@ -13,19 +14,19 @@ use std::collections::BTreeMap;
 
 /// Names of the counters that file formats have fields for. They keep all others by name.
 pub mod counter {
-    /// Operations that completed successfully in the window.
+    /// Operations that completed successfully in the measurement window.
     pub const OPERATIONS: &str = "operations";
-    /// Operations that failed or timed out in the window.
+    /// Operations that failed or timed out in the measurement window.
     pub const FAILURES: &str = "failures";
-    /// Operations of an open loop that were due, but had no free session before the window ended.
+    /// Open-loop operations that were due but found no free session before the window ended.
     pub const NOT_STARTED: &str = "not_started";
-    /// Records inserted by the run's mix of operations, inside or outside the window.
+    /// Records inserted during the run phase, inside or outside the measurement window.
     pub const INSERTED: &str = "inserted";
-    /// Value bytes read and written in the window.
+    /// Value bytes read and written in the measurement window.
     pub const VALUE_BYTES: &str = "value_bytes";
     /// CPU time of the generator's thread, including the store's client.
     pub const THREAD_CPU_NANOS: &str = "thread_cpu_nanos";
-    /// Time for which the generator's thread was ready to run but had no core.
+    /// Time during which the generator's thread was runnable but waiting for a CPU.
     pub const THREAD_WAIT_NANOS: &str = "thread_wait_nanos";
     /// CPU time of the generator's process.
     pub const PROCESS_CPU_NANOS: &str = "process_cpu_nanos";
@@ -42,15 +43,15 @@ pub mod counter {
     ];
 }
 
-/// The histograms that each kind of operation has.
+/// The kinds of latency histogram that are recorded for each kind of operation.
 #[derive(Clone, Copy, Debug, PartialEq, Eq, PartialOrd, Ord)]
 pub enum Timing {
-    /// Latencies of successful operations, from the time of sending.
+    /// Latencies of successful operations, measured from the time they were sent.
     Sent,
-    /// Latencies of successful operations from the due time, and waiting times of operations that
-    /// never started, until the end of the window. Only an open loop has them.
+    /// Latencies of successful operations, measured from their scheduled start (open loop only).
+    /// Operations that never started are included with their waiting time until the window ended.
     Due,
-    /// Latencies of failed operations, including timeouts, from the time of sending.
+    /// Latencies of failed operations, including timeouts, measured from the time they were sent.
     Failed,
 }
 
@@ -58,94 +59,96 @@ impl Timing {
     pub(crate) const ALL: [Self; 3] = [Self::Sent, Self::Due, Self::Failed];
 }
 
-/// All that was measured in one phase.
+/// The measurements of one phase.
 #[derive(Clone, Debug, Default, PartialEq)]
 pub struct Measurement {
-    /// Load or run.
+    /// The phase that was measured.
     pub phase: Phase,
-    /// Start of the window, in seconds since 1970.
+    /// Start of the measurement window, in seconds since the Unix epoch.
     pub start_unix: f64,
-    /// Length of the window, without the warm-up.
+    /// Length of the measurement window, excluding the warm-up.
     pub seconds: f64,
     /// Length of the warm-up, whose measurements were discarded.
     pub warmup_seconds: f64,
-    /// Mean of the offered rate, or `None` for a closed loop.
+    /// Mean offered rate in ops/s, or `None` for a closed loop.
     pub target_rate: Option<f64>,
     /// The offered load, if it is known.
     pub offered: Option<OfferedLoad>,
-    /// The latencies of the kinds of operation that occurred.
+    /// The latency histograms of each kind of operation that occurred.
     pub latencies: BTreeMap<(OperationKind, Timing), Latencies>,
-    /// Delays with which the generator itself started operations.
+    /// The scheduling lag: how late the generator itself started operations.
     pub lag: Option<Latencies>,
     /// The number of errors, by kind of operation and kind of error.
     pub errors: BTreeMap<(OperationKind, String), u64>,
-    /// The generator's counters by name. A count that is unknown is missing.
+    /// The generator's counters by name. Unavailable counters are omitted.
     pub counts: BTreeMap<String, u64>,
     /// Length of an interval of the time series.
     pub interval_seconds: f64,
-    /// The window in intervals.
+    /// The time series of the measurement window.
     pub series: Vec<SeriesPoint>,
-    /// The reasons why the phase measured the generator rather than the store.
+    /// The reasons, if any, why the phase was limited by the generator rather than by the store.
     pub invalid: Vec<String>,
     /// The resources that each process of a trial used.
     pub processes: Vec<NodeResources>,
-    /// The leader before the phase of a trial.
+    /// The leader at the start of the phase, if it is part of a trial.
     pub leader_at_start: Option<Leadership>,
-    /// Changes that a trial made to the store, each with the milliseconds since the start.
+    /// The changes that a trial made to the store, each with its time in milliseconds since the
+    /// start.
     pub events: Vec<(u64, String)>,
-    /// A trial's values of single events, by name.
+    /// Samples that a trial recorded for individual events, by name.
     pub samples: BTreeMap<String, Vec<f64>>,
-    /// A trial's other numbers, by name.
+    /// Other scalar results of a trial, by name.
     pub numbers: BTreeMap<String, f64>,
 }
 
 impl Measurement {
-    /// The counter with this name; 0 if it is unknown.
+    /// Returns the counter `name`, or 0 if it is missing.
     pub fn count(&self, name: &str) -> u64 {
         self.counts.get(name).copied().unwrap_or(0)
     }
 
-    /// The counters that are not among those of [`counter`].
+    /// Returns the counters that are not defined in [`counter`].
     pub fn other_counts(&self) -> impl Iterator<Item = (String, u64)> {
         let others = self.counts.iter().filter(|(name, _)| !counter::ALL.contains(&name.as_str()));
         others.map(|(name, count)| (name.clone(), *count))
     }
 
-    /// The counter with this name, per second of the window.
+    /// Returns the counter `name` divided by the length of the measurement window in seconds.
     pub fn per_second(&self, name: &str) -> f64 {
         self.count(name) as f64 / self.seconds.max(1e-9)
     }
 
-    /// Successful operations per second.
+    /// Returns the number of successful operations per second.
     pub fn throughput(&self) -> f64 {
         self.per_second(counter::OPERATIONS)
     }
 
-    /// CPU time of the generator's thread per successful operation, in microseconds.
+    /// Returns the CPU time of the generator's thread per successful operation, in microseconds.
     pub fn cpu_us_per_operation(&self) -> Option<f64> {
         let nanos = *self.counts.get(counter::THREAD_CPU_NANOS)?;
         let operations = self.count(counter::OPERATIONS);
         (operations > 0).then(|| nanos as f64 / 1e3 / operations as f64)
     }
 
-    /// The histograms of one timing, for whole operations and their parts.
+    /// Returns the histograms for `timing`, for both complete operations and their sub-operations.
     pub fn timed(&self, timing: Timing) -> impl Iterator<Item = (OperationKind, &Latencies)> {
         let wanted = self.latencies.iter().filter(move |((_, own), _)| *own == timing);
         wanted.map(|((kind, _), latencies)| (*kind, latencies))
     }
 
-    /// The histograms of one timing, for whole operations.
+    /// Returns the histograms for `timing`, excluding sub-operations.
     pub fn wholes(&self, timing: Timing) -> impl Iterator<Item = (OperationKind, &Latencies)> {
         self.timed(timing).filter(|(kind, _)| !kind.is_part())
     }
 
-    /// The timing of what users wait for: from the due time in an open loop.
+    /// Returns the timing that reflects the latency a user would see: from the scheduled start in
+    /// an open loop, and from sending in a closed loop.
     pub const fn user_timing(&self) -> Timing {
         if self.target_rate.is_some() { Timing::Due } else { Timing::Sent }
     }
 
-    /// The number of whole operations that failed, and of those that had no answer in time. Both
-    /// include operations that ended after the window.
+    /// Returns the numbers of failed and of timed-out operations, excluding sub-operations. Both
+    /// include operations that ended after the measurement window.
     pub fn errors_and_timeouts(&self) -> (u64, u64) {
         // An error in a part of an operation is also an error of the whole operation.
         let whole = self.errors.iter().filter(|((kind, _), _)| !kind.is_part());
@@ -155,11 +158,13 @@ impl Measurement {
         })
     }
 
-    /// Adds up what several generators measured in one phase, without loss. Time series are aligned
-    /// by time, and a count that one generator does not know is unknown in the sum.
+    /// Losslessly merges the measurements that several generators made in one phase.
+    ///
+    /// Time series are aligned by time. A counter that is missing for any generator is missing from
+    /// the sum.
     ///
     /// # Errors
-    /// If a histogram of a time series cannot be read.
+    /// Fails if a histogram in a time series cannot be decoded.
     pub fn sum(parts: &[Self]) -> Result<Self, HistogramError> {
         let Some(first) = parts.first() else { return Ok(Self::default()) };
         let start_unix = parts.iter().map(|part| part.start_unix).fold(f64::INFINITY, f64::min);

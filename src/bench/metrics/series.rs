@@ -8,34 +8,35 @@ use serde::{Deserialize, Serialize};
 #[derive(Clone, Debug, PartialEq, Serialize, Deserialize)]
 #[expect(missing_docs, reason = "the names of the fields say what they are")]
 pub struct SeriesPoint {
-    /// Start of the interval, from the start of the window.
+    /// Start of the interval, relative to the start of the measurement window.
     pub start_seconds: f64,
     pub operations: u64,
     pub errors: u64,
     /// Value bytes read and written.
     pub bytes: u64,
-    /// Median latency; 0 without operations.
+    /// Median latency, or 0 if there were no operations.
     pub p50_us: f64,
     pub p99_us: f64,
     pub max_us: f64,
-    /// The numbers of each kind of operation. Kinds without operations and errors are left out.
+    /// The statistics for each kind of operation. Kinds with neither operations nor errors are
+    /// omitted.
     #[serde(default)]
     pub kinds: Vec<KindPoint>,
 }
 
-/// One kind of operation in one interval of a phase's time series.
+/// The statistics for one kind of operation in one interval of a phase's time series.
 #[derive(Clone, Debug, PartialEq, Serialize, Deserialize)]
 #[expect(missing_docs, reason = "the names of the fields say what they are")]
 pub struct KindPoint {
     pub metric: OperationKind,
     pub operations: u64,
     pub errors: u64,
-    /// Median latency from the due time; 0 without operations.
+    /// Median latency from the scheduled start, or 0 if there were no operations.
     pub p50_us: f64,
     pub p99_us: f64,
     pub max_us: f64,
-    /// All latencies in nanoseconds, to two significant digits. They are stored as text, because
-    /// [`Latencies`] for every second of a day would take gigabytes.
+    /// The encoded histogram of latencies in nanoseconds, with two significant digits. It is kept
+    /// as text because one [`Latencies`] per second would take gigabytes over a day.
     pub histogram: Option<String>,
 }
 
@@ -53,7 +54,7 @@ impl KindPoint {
         }
     }
 
-    /// The histogram, read from its text.
+    /// Decodes the histogram.
     pub fn latencies(&self) -> Result<Option<Latencies>, HistogramError> {
         self.histogram.clone().map(Latencies::try_from).transpose()
     }

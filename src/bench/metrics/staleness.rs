@@ -11,7 +11,7 @@ use distkv_core::types::{Bytes, ReadFrom, ReadMode, WriteTo};
 use std::collections::{HashMap, VecDeque};
 use std::time::{Duration, Instant};
 
-/// A target that measures the age of its reads.
+/// A wrapper around a target that measures the staleness of its reads.
 pub struct Watched<'a> {
     inner: &'a mut dyn Target,
     /// The operation of each session: its key, whether it is a read, and when it was sent.
@@ -19,7 +19,8 @@ pub struct Watched<'a> {
     ages: Ages,
 }
 
-/// The ages of reads.
+/// Staleness statistics of reads. The age of a stale read is the time from the acknowledgement of a
+/// newer version until the read was sent.
 #[derive(Debug)]
 pub struct Ages {
     /// The acknowledged versions of each key, with their times.
@@ -32,12 +33,12 @@ pub struct Ages {
 }
 
 impl<'a> Watched<'a> {
-    /// `seed` decides which ages are kept if there are too many.
+    /// Wraps `inner`. `seed` determines which ages are sampled if there are too many to keep.
     pub fn new(inner: &'a mut dyn Target, seed: u64) -> Self {
         Self { inner, outstanding: HashMap::new(), ages: Ages::new(seed) }
     }
 
-    /// The ages measured.
+    /// Returns the measured ages.
     pub fn into_ages(self) -> Ages {
         self.ages
     }
@@ -139,12 +140,13 @@ impl Ages {
         }
     }
 
-    /// The share of stale reads among answered reads, from 0 to 1; 0 without any.
+    /// Returns the fraction of answered reads that were stale, or 0 if there were no reads.
     pub fn stale_share(&self) -> f64 {
         if self.reads == 0 { 0.0 } else { self.stale as f64 / self.reads as f64 }
     }
 
-    /// Ages of stale reads in any order: all of them, or a uniform sample of a thousand.
+    /// Returns the ages of stale reads in arbitrary order, or a uniform sample of 1,000 if there
+    /// are more.
     pub fn samples(&self) -> &[Duration] {
         &self.samples
     }

@@ -15,7 +15,7 @@ use std::path::Path;
 use std::time::Instant;
 use thiserror::Error;
 
-/// A history that cannot be written.
+/// An error from writing a history.
 #[derive(Debug, Error)]
 #[error("history {file}: {source}; check the path and the space left on its disk")]
 pub struct HistoryError {
@@ -23,7 +23,7 @@ pub struct HistoryError {
     source: std::io::Error,
 }
 
-/// A history being written.
+/// A writer of client histories in JSON Lines format.
 pub struct HistoryWriter {
     file: String,
     out: BufWriter<Box<dyn Write + Send>>,
@@ -32,7 +32,7 @@ pub struct HistoryWriter {
     held: Option<Vec<u8>>,
     /// The same instant as an [`Instant`] and, in nanoseconds, on the system's monotonic clock.
     origin: (Instant, u64),
-    /// The consistency that the reads ask for.
+    /// The consistency level that the reads request.
     pub read_mode: ReadMode,
 }
 
@@ -43,7 +43,7 @@ impl std::fmt::Debug for HistoryWriter {
 }
 
 impl HistoryWriter {
-    /// A new file at `path`; an existing one is replaced.
+    /// Creates a history file at `path`, replacing any existing file.
     pub fn create(path: &Path) -> Result<Self, HistoryError> {
         let file = path.display().to_string();
         match File::create(path) {
@@ -52,7 +52,7 @@ impl HistoryWriter {
         }
     }
 
-    /// A history that is written to `out`. Errors call it `name`.
+    /// Creates a writer that writes to `out`. `name` identifies it in error messages.
     pub fn to_writer(name: &str, out: Box<dyn Write + Send>) -> Self {
         Self::of(name.to_owned(), BufWriter::new(out))
     }
@@ -65,13 +65,14 @@ impl HistoryWriter {
         Self { file, out, held: None, origin, read_mode: ReadMode::default() }
     }
 
-    /// Marks the first and the last line, so that a truncated file can be recognised. Call it
-    /// before the first line, and [`HistoryWriter::finish`] after the last one.
+    /// Enables markers on the first and last lines, so that a truncated file can be detected.
+    ///
+    /// Call this before recording the first line, and [`HistoryWriter::finish`] after the last.
     pub fn mark_ends(&mut self) {
         self.held = Some(Vec::new());
     }
 
-    /// The time `at` as the lines give it, in nanoseconds.
+    /// Converts `at` to a timestamp of the history, in nanoseconds.
     pub fn nanos(&self, at: Instant) -> u64 {
         let (origin, nanos) = self.origin;
         let since = u64::try_from(at.saturating_duration_since(origin).as_nanos());
@@ -83,7 +84,7 @@ impl HistoryWriter {
         self.record(&call.line(self.read_mode, |at| self.nanos(at)))
     }
 
-    /// Adds a line.
+    /// Appends a line.
     pub fn record(&mut self, line: &Line) -> Result<(), HistoryError> {
         let text = serde_json::to_vec(line).map_err(std::io::Error::from);
         let written = text.and_then(|mut text| match &mut self.held {
@@ -110,7 +111,8 @@ impl HistoryWriter {
         }
     }
 
-    /// Writes the last line, which says whether the history `is_whole` or was interrupted.
+    /// Writes the last line, marked as complete if `is_whole` is true and as interrupted otherwise,
+    /// and flushes the output.
     pub fn finish(&mut self, is_whole: bool) -> Result<(), HistoryError> {
         if let Some(mut last) = self.held.take().filter(|held| !held.is_empty()) {
             add_field(&mut last, if is_whole { ENDS_WHOLE } else { ENDS_BROKEN_OFF });
@@ -120,7 +122,7 @@ impl HistoryWriter {
         self.flush()
     }
 
-    /// Writes the buffered lines.
+    /// Flushes the buffered lines.
     pub fn flush(&mut self) -> Result<(), HistoryError> {
         let written = self.out.flush();
         self.kept(written)

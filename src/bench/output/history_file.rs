@@ -7,7 +7,7 @@ use std::io::{self, BufRead};
 use std::path::Path;
 use thiserror::Error;
 
-/// A history that cannot be read.
+/// An error from reading a history.
 #[derive(Debug, Error)]
 #[expect(missing_docs, reason = "the messages describe the variants and their fields")]
 pub enum ReadError {
@@ -31,7 +31,7 @@ struct Ends {
     ends: Option<String>,
 }
 
-/// Adds the lines of the file at `path` to `into`.
+/// Reads the history file at `path` and appends its lines to `into`.
 pub fn read_file(path: &Path, into: &mut Recorded) -> Result<(), ReadError> {
     let name = path.display().to_string();
     let lines = text::open_lines(path);
@@ -39,7 +39,8 @@ pub fn read_file(path: &Path, into: &mut Recorded) -> Result<(), ReadError> {
     read_lines(&name, lines, into)
 }
 
-/// Adds the lines of `from`, which errors call `name`, to `into`. Empty lines are skipped.
+/// Reads a history from `from` and appends its non-empty lines to `into`. `name` identifies the
+/// input in error messages.
 pub fn read_lines(
     name: &str,
     mut from: impl BufRead,

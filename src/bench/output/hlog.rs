@@ -21,7 +21,7 @@ pub enum LogUnit {
     Microseconds,
 }
 
-/// An interval log that could not be written.
+/// An error from writing an interval log.
 #[derive(Debug, Error)]
 #[expect(missing_docs, reason = "the messages describe the variants and their fields")]
 pub enum IntervalLogError {
@@ -31,8 +31,8 @@ pub enum IntervalLogError {
     Write(String),
 }
 
-/// Writes one line for each of `histograms`, tagged with its name, over a `window` that begins at
-/// zero.
+/// Writes an HdrHistogram interval log with one tagged line per histogram. Each line covers an
+/// interval that starts at zero and has the length `window`.
 pub fn write_interval_log<W: Write>(
     out: &mut W,
     window: Duration,
@@ -42,7 +42,8 @@ pub fn write_interval_log<W: Write>(
     write_interval_log_from(out, None, window, unit, histograms)
 }
 
-/// Like [`write_interval_log`], for a window that began at `start_unix`, in seconds since 1970.
+/// Writes a log like [`write_interval_log`], for a window that started at `start_unix`, in seconds
+/// since the Unix epoch.
 pub fn write_interval_log_from<W: Write>(
     out: &mut W,
     start_unix: Option<f64>,

@@ -18,28 +18,28 @@ use std::fmt;
 use std::io::Write;
 use std::time::Duration;
 
-/// The result of a whole benchmark.
+/// The result of a benchmark, as written by `distkv bench --json`.
 #[derive(Clone, Debug, PartialEq, Serialize, Deserialize)]
 pub struct BenchReport {
     /// Version of this format.
     pub schema_version: u32,
-    /// The seed of all randomness.
+    /// The seed for all random choices.
     pub seed: u64,
-    /// The workload as it was understood, including defaults.
+    /// The parsed workload, including defaults.
     pub workload: Workload,
-    /// The distribution of requests. `zipfian` is YCSB's scrambled Zipf distribution,
-    /// `zipfian-true` a true one.
+    /// The request distribution. `zipfian` is YCSB's scrambled Zipf distribution, and
+    /// `zipfian-true` is an exact Zipf distribution.
     pub request_distribution: RequestDistribution,
-    /// The effect of an update.
+    /// How updates are performed.
     pub update: UpdateMode,
-    /// Number of sessions, each with at most one outstanding operation.
+    /// Number of client sessions, each with at most one operation in flight.
     pub clients: usize,
-    /// True if the target was a map in memory instead of a store.
+    /// True if the target was an in-memory map rather than a store.
     pub is_dry_run: bool,
     /// The measured store: `distkv`, or the address of another store.
     #[serde(default = "BenchReport::default_target")]
     pub target: String,
-    /// The consistency of the reads.
+    /// The consistency level of the reads.
     #[serde(default)]
     pub read_mode: ReadMode,
     /// The seeds of all generators, if this result was merged from several results. Empty for a
@@ -49,11 +49,11 @@ pub struct BenchReport {
     /// The results that were merged into this one, each identified by its seed and start times.
     #[serde(default, skip_serializing_if = "Vec::is_empty")]
     pub merged_of: Vec<String>,
-    /// The reason, if the benchmark was interrupted. The result then contains the measurements
-    /// until that time.
+    /// The reason why the benchmark was interrupted, if it was. The result then contains the
+    /// measurements up to that time.
     #[serde(default, skip_serializing_if = "Option::is_none")]
     pub interrupted: Option<String>,
-    /// The result of the warm-up, if it was to last until the store is steady.
+    /// The result of the warm-up, if it was configured to run until a steady state.
     #[serde(default)]
     pub warmup: Option<WarmupReport>,
     /// The results of the phases: load, run, or both.
@@ -64,7 +64,7 @@ impl BenchReport {
     /// Version of the format written by this code.
     pub const SCHEMA_VERSION: u32 = 1;
 
-    /// A report for a DistKV cluster, without measurements.
+    /// Creates an empty report for a DistKV cluster.
     pub fn new(workload: Workload, seed: u64, clients: usize) -> Self {
         Self {
             schema_version: Self::SCHEMA_VERSION,
@@ -90,19 +90,21 @@ impl BenchReport {
 }
 
 impl PhaseReport {
-    /// Operations that failed or timed out, those that ended after the window included: a timeout
-    /// may be longer than the window.
+    /// Returns the number of operations that failed or timed out. This includes those that ended
+    /// after the measurement window, because the timeout may be longer than the window.
     #[must_use]
     pub fn failed(&self) -> u64 {
         let whole = self.errors.iter().filter(|error| !error.metric.is_part());
         whole.map(|error| error.count).sum::<u64>().max(self.failures)
     }
 
-    /// Writes the latencies of successful operations as an HdrHistogram interval log (`.hlog`), in
-    /// nanoseconds. Each kind of operation has one line for the whole window, tagged with its name.
-    /// In an open loop, another line, tagged `Intended-` as by YCSB, counts from when operations
-    /// were due. [`PhaseDetails::write_hlog`](crate::PhaseDetails::write_hlog) has a line for each
-    /// second.
+    /// Writes the latencies of successful operations, in nanoseconds, as an HdrHistogram interval
+    /// log (`.hlog`).
+    ///
+    /// Each kind of operation has one line for the whole measurement window, tagged with its name.
+    /// In an open loop, a second line with YCSB's prefix `Intended-` holds the latencies from the
+    /// scheduled start. For one line per second, use
+    /// [`PhaseDetails::write_hlog`](crate::PhaseDetails::write_hlog).
     pub fn write_hlog<W: Write>(&self, out: &mut W) -> Result<(), IntervalLogError> {
         let histograms = self.metrics.iter().flat_map(|metric| {
             let name = metric.metric.to_string();
@@ -116,51 +118,53 @@ impl PhaseReport {
     }
 }
 
-/// A [`Measurement`] of one phase in this format.
+/// The serialised form of the [`Measurement`] of one phase.
 #[derive(Clone, Debug, Default, PartialEq, Serialize, Deserialize)]
 #[expect(missing_docs, reason = "the names of the fields say what they are")]
 pub struct PhaseReport {
     pub phase: Phase,
-    /// Start of the window, in seconds since 1970.
+    /// Start of the measurement window, in seconds since the Unix epoch.
     #[serde(default)]
     pub window_start_unix: f64,
-    /// Length of the window, without the warm-up.
+    /// Length of the measurement window, excluding the warm-up.
     pub wall_seconds: f64,
     /// Length of the warm-up, whose measurements were discarded.
     pub warmup_seconds: f64,
-    /// Operations that completed successfully in the window.
+    /// Operations that completed successfully in the measurement window.
     pub operations: u64,
-    /// Operations that failed or timed out in the window. They do not count in the throughput.
+    /// Operations that failed or timed out in the measurement window. They are excluded from the
+    /// throughput.
     pub failures: u64,
-    /// Operations of an open loop that were due, but had no free session before the window ended.
-    /// The latencies from the due time include their waiting times, which are lower bounds of their
-    /// latencies.
+    /// Open-loop operations that were due but found no free session before the window ended. Their
+    /// waiting times, which are lower bounds on their latencies, are included in the latencies from
+    /// the scheduled start.
     #[serde(default)]
     pub not_started: u64,
-    /// Records inserted by the run's mix of operations, inside or outside the window.
+    /// Records inserted during the run phase, inside or outside the measurement window.
     #[serde(default)]
     pub inserted: u64,
     pub throughput: f64,
     /// Value bytes read and written per second.
     pub bytes_per_second: f64,
-    /// Mean of the offered rate, or `None` for a closed loop.
+    /// Mean offered rate in ops/s, or `None` for a closed loop.
     pub target_rate: Option<f64>,
     /// The offered load, or `None` for a closed loop.
     #[serde(default)]
     pub offered: Option<OfferedLoad>,
-    /// The reasons why the run measured the generator rather than the store. Empty for a valid run.
+    /// The reasons why the run was limited by the generator rather than by the store. Empty for a
+    /// valid run.
     #[serde(default)]
     pub invalid: Vec<String>,
-    /// The latencies of each kind of operation. Parts of operations follow the whole ones.
+    /// The latencies of each kind of operation. Sub-operations follow the complete operations.
     pub metrics: Vec<MetricReport>,
     pub errors: Vec<ErrorCount>,
-    /// Delays with which the generator itself started operations.
+    /// The scheduling lag: how late the generator itself started operations.
     pub lag: LatencySummary,
     #[serde(default)]
     pub lag_histogram: Option<Latencies>,
     /// CPU time of the generator's thread, including the store's client, or `None` if unknown.
     pub thread_cpu_seconds: Option<f64>,
-    /// Time for which the generator's thread was ready to run but had no core, or `None` if
+    /// Time during which the generator's thread was runnable but waiting for a CPU, or `None` if
     /// unknown.
     #[serde(default)]
     pub thread_wait_seconds: Option<f64>,
@@ -171,7 +175,7 @@ pub struct PhaseReport {
     /// Length of an interval of the time series.
     pub series_interval_seconds: f64,
     pub series: Vec<SeriesPoint>,
-    /// Other counts of the generator by name. Results and figures use the same names.
+    /// The generator's other counters, by the names that results and figures also use.
     #[serde(default, skip_serializing_if = "BTreeMap::is_empty")]
     pub counts: BTreeMap<String, u64>,
 }
@@ -181,11 +185,11 @@ pub struct PhaseReport {
 #[expect(missing_docs, reason = "the names of the fields say what they are")]
 pub struct MetricReport {
     pub metric: OperationKind,
-    /// Latencies of successful operations, from the time of sending.
+    /// Latencies of successful operations, measured from the time they were sent.
     pub latency: Option<LatencySummary>,
     pub histogram: Option<Latencies>,
-    /// Latencies of successful operations from the due time, and waiting times of operations that
-    /// never started, until the end of the window. Only present with a target rate.
+    /// Latencies of successful operations, measured from their scheduled start (open loop only).
+    /// Operations that never started are included with their waiting time until the window ended.
     pub intended_latency: Option<LatencySummary>,
     pub intended_histogram: Option<Latencies>,
     /// Latencies of failed operations, including timeouts.
@@ -193,7 +197,7 @@ pub struct MetricReport {
     pub failed_histogram: Option<Latencies>,
 }
 
-/// The number of errors of one kind in one kind of operation.
+/// The number of errors of one kind for one kind of operation.
 #[derive(Clone, Debug, PartialEq, Eq, Serialize, Deserialize)]
 #[expect(missing_docs, reason = "the names of the fields say what they are")]
 pub struct ErrorCount {
@@ -388,12 +392,14 @@ fn number(micros: f64) -> String {
 }
 
 impl PhaseDetails {
-    /// Writes the latencies of the successful operations of `phase` as an HdrHistogram interval log,
-    /// in nanoseconds. Each kind of operation has a line for each interval of the time series. The
-    /// lines of a tag add up to its histogram in `phase`.
+    /// Writes the latencies of the successful operations of `phase`, in nanoseconds, as an
+    /// HdrHistogram interval log.
+    ///
+    /// Each kind of operation has one line per interval of the time series. The lines with the same
+    /// tag add up to the corresponding histogram in `phase`.
     ///
     /// # Errors
-    /// If `out` cannot be written.
+    /// Fails if `out` cannot be written.
     pub fn write_hlog<W: Write>(
         &self,
         phase: &PhaseReport,
@@ -424,12 +430,12 @@ impl PhaseDetails {
 #[derive(Clone, Debug, PartialEq, Serialize, Deserialize)]
 #[expect(missing_docs, reason = "the names of the fields say what they are")]
 pub struct WarmupReport {
-    /// True if the store was steady before the time limit.
+    /// True if the store reached a steady state within the time limit.
     pub is_steady: bool,
     pub seconds: f64,
-    /// Operations per second of each window.
+    /// The throughput in each window, in ops/s.
     pub throughput: Vec<f64>,
-    /// Mean latency of each window, from the sending of the operations.
+    /// The mean latency in each window, measured from the time the operations were sent.
     pub mean_us: Vec<f64>,
     #[serde(default)]
     pub inserted: u64,

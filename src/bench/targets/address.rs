@@ -10,15 +10,15 @@ use std::str::FromStr;
 use std::time::Duration;
 use thiserror::Error;
 
-/// The address of a store to measure.
+/// The address of a store to benchmark.
 ///
-/// Its text form hides the password, because results, errors and logs contain the text.
+/// Its text form masks the password, because that text appears in results, errors and logs.
 #[derive(Clone, Default, PartialEq, Eq)]
 pub enum StoreAddress {
     /// A DistKV cluster, which is described by its cluster file.
     #[default]
     Distkv,
-    /// A map in this process.
+    /// An in-memory map in the current process.
     Memory,
     /// A server that speaks the Redis protocol (RESP).
     Redis {
@@ -32,7 +32,7 @@ pub enum StoreAddress {
     },
 }
 
-/// An invalid address, or a store that cannot be measured.
+/// An error from parsing the address of a store or from connecting to the store.
 #[derive(Clone, Debug, Error, PartialEq, Eq)]
 #[expect(missing_docs, reason = "the messages describe the variants and their fields")]
 pub enum StoreAddressError {
@@ -44,22 +44,24 @@ pub enum StoreAddressError {
     Unreachable { store: String, reason: String },
 }
 
-/// The options for access to a store.
+/// The options for connecting to a store.
 #[derive(Clone, Debug)]
 pub struct StoreOptions {
-    /// Number of sessions.
+    /// Number of client sessions.
     pub clients: usize,
-    /// Time after which an operation without an answer counts as a timeout.
+    /// The timeout of an operation.
     pub timeout: Duration,
     /// True if the workload has scans. Some stores need an index for them.
     pub has_scans: bool,
-    /// Ends a phase with an error once it is set.
+    /// A flag that aborts the phase with an error when it is set.
     pub cancel: Option<CancelFlag>,
 }
 
 impl StoreAddress {
-    /// A target for this store, which must answer a first request. `Distkv` is refused, because it
-    /// needs a cluster file: see [`super::ClusterTarget`].
+    /// Connects to the store, checks that it responds, and returns a target for it.
+    ///
+    /// This fails for `Distkv`, which requires a cluster file. Use [`super::ClusterTarget`]
+    /// instead.
     pub fn open(&self, options: &StoreOptions) -> Result<Box<dyn Target>, StoreAddressError> {
         match self {
             Self::Distkv => Err(StoreAddressError::Unreachable {
@@ -159,8 +161,10 @@ impl fmt::Debug for StoreAddress {
     }
 }
 
-/// `address` with `***` in place of everything that may be a password: the text before the last
-/// `@`, except for a user name that ends at the first colon. Also accepts invalid addresses.
+/// Returns `address` with any password replaced by `***`.
+///
+/// Everything between the scheme and the last `@` is masked, except for a user name that ends at
+/// the first colon. The address need not be valid.
 pub fn without_password(address: &str) -> String {
     let start = address.find("://").map_or(0, |at| at + 3);
     let (scheme, rest) = address.split_at(start);

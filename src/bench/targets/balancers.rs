@@ -10,13 +10,13 @@ use std::net::SocketAddr;
 /// The load balancers of one cluster.
 #[derive(Clone, Debug)]
 pub struct Balancers {
-    /// Addresses of the load balancers. A connection moves to the next address if its own cannot be
-    /// reached.
+    /// The addresses of the load balancers. A connection fails over to the next address if its own
+    /// is unreachable.
     pub addresses: Vec<SocketAddr>,
-    /// Number of connections to all load balancers together. Sessions share them evenly. If there
-    /// are more connections than sessions, each operation takes the next connection.
+    /// The total number of connections to all load balancers. Sessions share them evenly. If there
+    /// are more connections than sessions, operations use the connections in rotation.
     pub connections: usize,
-    /// The consistency of reads. `eventual` reads are answered by any node; all others are
+    /// The consistency level of reads. `eventual` reads are served by any node, and all others are
     /// linearizable.
     pub read_mode: ReadMode,
 }

@@ -1,4 +1,5 @@
-//! A DistKV cluster as a target: all sessions share one client driver on the generator's thread.
+//! The benchmark target for a DistKV cluster. All sessions share one client driver on the
+//! generator's thread.
 
 use super::target::{Target, TargetCompletion, TargetError, TargetOp, TargetOutcome};
 use crate::cancel::CancelFlag;
@@ -10,7 +11,7 @@ use distkv_store::client::{ClientDriver, DriverError};
 use std::sync::Arc;
 use std::time::{Duration, Instant};
 
-/// A DistKV cluster under load.
+/// A benchmark target that sends operations to a DistKV cluster.
 #[derive(Debug)]
 pub struct ClusterTarget {
     driver: ClientDriver,
@@ -27,7 +28,7 @@ pub struct ClusterTarget {
 }
 
 impl ClusterTarget {
-    /// A target with `clients` sessions. Operations end after `timeout` at the latest.
+    /// Creates a target with `clients` sessions, whose operations time out after `timeout`.
     pub fn new(
         cluster: &Arc<ClusterConfig>,
         clients: usize,
@@ -44,12 +45,12 @@ impl ClusterTarget {
         })
     }
 
-    /// Ends the phase with an error once `cancel` is set.
+    /// Registers `cancel`, which aborts the phase with an error when it is set.
     pub fn set_cancel(&mut self, cancel: CancelFlag) {
         self.is_cancelled = Some(cancel);
     }
 
-    /// The client driver that all sessions share.
+    /// Returns the client driver that all sessions share.
     pub const fn driver(&self) -> &ClientDriver {
         &self.driver
     }
@@ -143,8 +144,7 @@ impl Target for ClusterTarget {
     }
 }
 
-/// Converts an operation of the generator to one of the cluster, whose scans return at most
-/// `scan_rows` rows.
+/// Converts a load generator operation to a cluster operation, limiting scans to `scan_rows` rows.
 pub fn cluster_op(op: TargetOp, scan_rows: u32) -> Op {
     match op {
         TargetOp::Read { key } => Op::Get { key },
@@ -157,7 +157,7 @@ pub fn cluster_op(op: TargetOp, scan_rows: u32) -> Op {
     }
 }
 
-/// Converts the outcome of an operation on the cluster to one of the generator.
+/// Converts the outcome of a cluster operation to a load generator outcome.
 pub fn target_outcome(outcome: ClientOutcome) -> TargetOutcome {
     match outcome {
         ClientOutcome::Unknown => TargetOutcome::Timeout,

@@ -19,9 +19,9 @@ use thiserror::Error;
 pub enum TargetOp {
     /// Reads the value of a key.
     Read { key: Bytes },
-    /// Writes a whole value, whether the key exists or not.
+    /// Writes a complete value, whether or not the key exists.
     Put { key: Bytes, value: Bytes },
-    /// Reads up to `limit` rows in key order from `start` on.
+    /// Reads up to `limit` rows in key order, starting at `start`.
     Scan { start: Bytes, limit: usize },
     /// Removes a key.
     Delete { key: Bytes },
@@ -31,58 +31,58 @@ pub enum TargetOp {
 #[derive(Clone, Debug, PartialEq, Eq)]
 #[expect(missing_docs, reason = "the names of the fields say what they are")]
 pub enum TargetOutcome {
-    /// The answer to a read; `None` if the key does not exist.
+    /// The result of a read. `value` is `None` if the key does not exist.
     Value { value: Option<Bytes>, version: Option<u64> },
     /// A put or delete took effect.
     Done { version: Option<u64> },
-    /// The answer to a scan.
+    /// The result of a scan.
     Rows { row_count: usize, value_bytes: u64 },
-    /// The operation was refused or failed.
+    /// The operation was rejected or failed.
     Error {
-        /// A short, stable name under which it is counted, such as `unavailable`.
+        /// A short, stable name under which the error is counted, such as `unavailable`.
         kind: Cow<'static, str>,
-        /// True if the operation may have taken effect, or may yet do so.
+        /// True if the operation may have taken effect, or may still take effect later.
         is_ambiguous: bool,
     },
-    /// No answer came within the target's time limit. The operation may have taken effect.
+    /// The operation timed out. It may have taken effect.
     Timeout,
 }
 
 impl TargetOutcome {
-    /// An error that is counted as `kind`.
+    /// Creates an error outcome that is counted under `kind`.
     pub fn failed(kind: impl Into<Cow<'static, str>>, is_ambiguous: bool) -> Self {
         Self::Error { kind: kind.into(), is_ambiguous }
     }
 
-    /// True for errors and timeouts.
+    /// Returns true for errors and timeouts.
     pub const fn is_bad(&self) -> bool {
         matches!(self, Self::Error { .. } | Self::Timeout)
     }
 }
 
-/// The end of one operation.
+/// The completion of one operation.
 #[derive(Clone, Debug)]
 pub struct TargetCompletion {
     /// The session for which the operation was submitted.
     pub client: usize,
     /// The outcome of the operation.
     pub outcome: TargetOutcome,
-    /// The slot at which the answer was served, if the store reports it.
+    /// The log slot at which the operation was served, if the store reports it.
     pub served_at: Option<u64>,
-    /// The time at which the answer arrived, not the time of its collection.
+    /// The time at which the response arrived, rather than the time at which it was collected.
     pub completed_at: Instant,
 }
 
-/// A failure of the whole target. Single operations fail through their outcome.
+/// A failure of the target as a whole. Failures of individual operations are reported as outcomes.
 #[derive(Debug, Error)]
 #[error("the store is no longer reachable: {reason}; check that its nodes are running")]
 pub struct TargetError {
-    /// What the store or the system said.
+    /// The message from the store or the operating system.
     pub reason: String,
 }
 
 impl TargetError {
-    /// Ends a phase with an error once `cancel` is set.
+    /// Returns an error, which aborts the phase, if `cancel` is set.
     pub fn check(cancel: Option<&CancelFlag>) -> Result<(), Self> {
         match cancel.is_some_and(CancelFlag::is_cancelled) {
             true => Err(Self { reason: "stopped on request".to_owned() }),
@@ -91,59 +91,68 @@ impl TargetError {
     }
 }
 
-/// A store under measurement.
+/// The interface between the load generator and a store.
+///
+/// The generator submits operations for many sessions, each with at most one operation in flight,
+/// and then waits for completions. A target must complete every operation exactly once, if
+/// necessary with [`TargetOutcome::Timeout`].
 pub trait Target {
-    /// Sets the consistency of later reads. Has no effect on stores with only one kind of read.
+    /// Sets the consistency level of subsequent reads. Has no effect on stores with only one level.
     fn set_read_mode(&mut self, _mode: ReadMode) {}
 
-    /// Sets the nodes that answer later strong reads. Has no effect on stores of one server.
+    /// Selects which nodes serve subsequent strongly consistent reads. Has no effect on
+    /// single-server stores.
     fn set_read_from(&mut self, _from: ReadFrom) {}
 
-    /// Sets the nodes that take later puts. Has an effect only on DistKV.
+    /// Selects which nodes accept subsequent writes. Affects only DistKV.
     fn set_write_to(&mut self, _to: WriteTo) {}
 
-    /// Lets the store's client, if it can, try every put up to `attempts` times before the put
-    /// counts as failed. This is for loading, where a missing record spoils everything that
-    /// follows.
+    /// Allows up to `attempts` attempts for each put before it counts as failed, if the store's
+    /// client supports this. It is meant for the load phase, where a missing record would
+    /// invalidate the measurements that follow.
     fn set_put_attempts(&mut self, _attempts: u32) {}
 
-    /// Cuts every session off from these nodes. Has no effect if clients do not connect to nodes.
+    /// Partitions every session from the given nodes. Has no effect if clients do not connect to
+    /// nodes directly.
     fn set_cut(&mut self, _nodes: &[NodeId]) {}
 
-    /// Starts `op` for session `client`, which has no operation outstanding. The target may only
-    /// queue it: the engine calls [`Target::wait`] after each burst of submissions.
+    /// Starts `op` for the session `client`, which has no operation in flight.
+    ///
+    /// The target may simply queue the operation, because the generator calls [`Target::wait`]
+    /// after each batch of submissions.
     fn submit(&mut self, client: usize, op: TargetOp);
 
-    /// Appends completions. Returns as soon as there is one, or at `deadline` without any.
+    /// Waits until at least one operation completes or `deadline` passes, and appends any
+    /// completions to `completions`.
     ///
     /// # Errors
-    /// [`TargetError`] if no operation can complete any more.
+    /// Returns [`TargetError`] if no further operation can complete.
     fn wait(
         &mut self,
         completions: &mut Vec<TargetCompletion>,
         deadline: Instant,
     ) -> Result<(), TargetError>;
 
-    /// Takes what the store has said at the first error of each kind since the last call, by the
-    /// names of the kinds.
+    /// Returns and clears the store's message for the first error of each kind since the last call,
+    /// keyed by the name of the kind.
     fn take_error_texts(&mut self) -> BTreeMap<String, String> {
         BTreeMap::new()
     }
 
-    /// The target's clock, which all times refer to. It is the system's, unless the store is
-    /// simulated in virtual time.
+    /// Returns the current time on the target's clock, to which all timestamps refer. This is the
+    /// system clock unless the store is simulated.
     fn now(&self) -> Instant {
         Instant::now()
     }
 
-    /// True if [`Target::now`] is virtual time, in which the CPU time of the generator causes no
-    /// delay.
+    /// Returns true if [`Target::now`] is simulated time, which does not advance while the
+    /// generator uses the CPU.
     fn has_virtual_time(&self) -> bool {
         false
     }
 }
 
-/// A map in this process, which completes every operation at once.
+/// An in-memory map that completes every operation immediately.
 #[derive(Debug, Default)]
 pub struct MemoryTarget {
     rows: HashMap<Bytes, (Bytes, u64)>,
@@ -155,17 +164,17 @@ pub struct MemoryTarget {
 }
 
 impl MemoryTarget {
-    /// An empty store.
+    /// Creates an empty store.
     pub fn new() -> Self {
         Self::default()
     }
 
-    /// Number of keys.
+    /// Returns the number of keys.
     pub fn key_count(&self) -> usize {
         self.rows.len()
     }
 
-    /// The value of `key`.
+    /// Returns the value of `key`.
     pub fn value(&self, key: &[u8]) -> Option<&Bytes> {
         self.rows.get(key).map(|(value, _)| value)
     }

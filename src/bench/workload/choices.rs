@@ -36,15 +36,15 @@ choices! {
     RequestDistribution {
         /// Every record is equally frequent.
         Uniform = "uniform",
-        /// YCSB's scrambled Zipf distribution, which is flatter than a true one.
+        /// YCSB's scrambled Zipf distribution, which is less skewed than an exact one.
         Zipfian = "zipfian",
-        /// A true Zipf distribution over the records, θ = 0.99.
+        /// An exact Zipf distribution over the records, with θ = 0.99.
         ZipfianTrue = "zipfian-true",
         /// Newer records are more frequent.
         Latest = "latest",
-        /// A share of the requests goes to a share of the records.
+        /// A given fraction of the requests goes to a given fraction of the records.
         Hotspot = "hotspot",
-        /// In the order of the record numbers.
+        /// Records are accessed in the order of their numbers.
         Sequential = "sequential",
         /// The distance from the newest record is exponentially distributed.
         Exponential = "exponential",
@@ -57,12 +57,12 @@ choices! {
         Constant = "constant",
         /// Uniform from `minfieldlength` to `fieldlength`.
         Uniform = "uniform",
-        /// Zipf: short lengths are more frequent.
+        /// A Zipf distribution that favours short lengths.
         Zipfian = "zipfian",
-        /// By the histogram in `fieldlengthhistogram`.
+        /// The distribution in the histogram file `fieldlengthhistogram`.
         Histogram = "histogram",
-        /// Generalized Pareto with the parameters `distkv.pareto.*`, as measured in production
-        /// systems.
+        /// A generalised Pareto distribution with the parameters `distkv.pareto.*`, which models
+        /// production workloads.
         Pareto = "pareto",
     }
 }
@@ -71,7 +71,7 @@ choices! {
     ScanDistribution {
         /// Every length is equally frequent.
         Uniform = "uniform",
-        /// Zipf: short lengths are more frequent.
+        /// A Zipf distribution that favours short lengths.
         Zipfian = "zipfian",
     }
 }
@@ -85,10 +85,10 @@ choices! {
     }
 }
 choices! {
-    /// The effect of an update (`distkv.update`).
+    /// The way in which an update is performed (`distkv.update`).
     UpdateMode {
-        /// As in YCSB: reads the record, replaces a field and writes it, unless `writeallfields` is
-        /// set.
+        /// YCSB's behaviour: reads the record, replaces one field and writes the record back,
+        /// unless `writeallfields` is set.
         Ycsb = "ycsb",
         /// Writes whole records without reading them.
         Put = "put",
@@ -106,9 +106,9 @@ choices! {
 choices! {
     /// The latency that is reported under a target rate (`measurement.interval`).
     Interval {
-        /// From the time at which the operation is sent.
+        /// The latency from the time at which the operation is sent.
         Op = "op",
-        /// From the time at which it is due.
+        /// The latency from the scheduled start of the operation.
         Intended = "intended",
         /// Both latencies.
         Both = "both",
@@ -117,7 +117,7 @@ choices! {
 choices! {
     /// The arrival process under a target rate (`distkv.arrivals`).
     Arrivals {
-        /// At equal intervals, as in YCSB.
+        /// Equally spaced arrivals, as in YCSB.
         Fixed = "fixed",
         /// A Poisson process.
         Poisson = "poisson",

@@ -6,8 +6,8 @@
 use bytes::BytesMut;
 use distkv_core::types::Bytes;
 
-/// YCSB's 64-bit FNV hash of a number, made positive by Java's `Math.abs`, which leaves the lowest
-/// number negative.
+/// Returns YCSB's 64-bit FNV hash of a number. As with Java's `Math.abs`, the result is
+/// non-negative unless it is `i64::MIN`.
 pub fn fnv_hash(number: u64) -> i64 {
     let hash = number
         .to_le_bytes()

@@ -3,8 +3,8 @@
 use serde::{Deserialize, Serialize};
 use std::fmt;
 
-/// The kind of operation that a latency belongs to, or a part of one. Parts are reported in
-/// addition to the whole operation, never in place of it.
+/// The kind of operation or sub-operation to which a latency belongs. Sub-operations are reported
+/// in addition to the complete operation, never in place of it.
 #[derive(Clone, Copy, Debug, PartialEq, Eq, PartialOrd, Ord, Serialize, Deserialize)]
 #[serde(rename_all = "SCREAMING-KEBAB-CASE")]
 #[expect(missing_docs, reason = "named as YCSB names them, parts after their whole")]
@@ -34,7 +34,7 @@ impl OperationKind {
         Self::ReadModifyWritePut,
     ];
 
-    /// True for a part of another operation.
+    /// Returns true for a sub-operation.
     pub fn is_part(self) -> bool {
         self > Self::ReadModifyWrite
     }
@@ -60,9 +60,9 @@ impl fmt::Display for OperationKind {
 #[derive(Clone, Copy, Debug, Default, PartialEq, Eq, Serialize, Deserialize)]
 #[serde(rename_all = "lowercase")]
 pub enum Phase {
-    /// Inserts `insertcount` records.
+    /// The load phase, which inserts `insertcount` records.
     Load,
-    /// Runs the mix of operations.
+    /// The run phase, which executes the operation mix.
     #[default]
     Run,
 }

@@ -35,7 +35,7 @@ use std::io::Read;
 use std::path::Path;
 use thiserror::Error;
 
-/// A workload that cannot be run.
+/// An error from reading or validating a workload.
 #[derive(Debug, Error)]
 #[expect(missing_docs, reason = "the messages describe the variants and their fields")]
 pub enum WorkloadError {
@@ -62,7 +62,7 @@ pub enum WorkloadError {
     },
 }
 
-/// A property in a workload file that has no effect.
+/// A warning about a workload property that has no effect.
 #[derive(Clone, Debug, PartialEq, Eq)]
 #[expect(missing_docs, reason = "the names of the fields say what they are")]
 pub struct WorkloadWarning {
@@ -77,7 +77,7 @@ impl fmt::Display for WorkloadWarning {
     }
 }
 
-/// The share of each kind of operation. The shares add up to 1.
+/// The proportion of each kind of operation. The proportions add up to 1.
 #[derive(Clone, Copy, Debug, PartialEq, Serialize, Deserialize)]
 #[expect(missing_docs, reason = "each field is the YCSB property of its name")]
 pub struct Proportions {
@@ -88,11 +88,11 @@ pub struct Proportions {
     pub read_modify_write: f64,
 }
 
-/// A valid workload. Counts are in records or operations, lengths in bytes.
+/// A validated YCSB workload. Counts are in records or operations, and lengths are in bytes.
 #[derive(Clone, Debug, PartialEq, Serialize, Deserialize)]
 #[expect(missing_docs, reason = "each field is the YCSB property of its name")]
 pub struct Workload {
-    /// The file that it was read from.
+    /// The file from which the workload was read.
     pub file: String,
     pub record_count: u64,
     pub operation_count: u64,
@@ -102,12 +102,13 @@ pub struct Workload {
     pub field_length: u64,
     pub min_field_length: u64,
     pub field_length_distribution: LengthDistribution,
-    /// The length of a block, then the weight of each bucket. Empty for other distributions.
+    /// The bucket width followed by the weight of each bucket. Empty unless the distribution is
+    /// `histogram`.
     pub field_length_histogram: Vec<u64>,
-    /// Set for the distribution `pareto`.
+    /// The parameters of the `pareto` distribution, if it is selected.
     #[serde(default)]
     pub field_length_pareto: Option<ParetoLengths>,
-    /// The share of each value's bytes that can be compressed away.
+    /// The fraction of each value's bytes that compression can remove.
     #[serde(default)]
     pub compressible: f64,
     pub field_name_prefix: String,
@@ -126,9 +127,9 @@ pub struct Workload {
     pub exponential_percentile: f64,
     pub exponential_fraction: f64,
     pub thread_count: usize,
-    /// Operations per second; 0 for a closed loop.
+    /// The target rate in ops/s, or 0 for a closed loop.
     pub target: f64,
-    /// Time limit of the run; 0 for none.
+    /// The time limit of the run, or 0 for no limit.
     pub max_execution_seconds: u64,
     pub status_interval_seconds: u64,
     pub measurement_interval: Interval,
@@ -137,15 +138,15 @@ pub struct Workload {
     pub update: UpdateMode,
     pub record: RecordFormat,
     pub arrivals: Arrivals,
-    /// The load of an open loop, from `target`, `distkv.rate` or `distkv.trace`.
+    /// The offered load of an open loop, from `target`, `distkv.rate` or `distkv.trace`.
     pub offered: Option<OfferedLoad>,
-    /// The numbers of new records, if other generators insert at the same time.
+    /// The numbering of new records, if other generators insert concurrently.
     #[serde(default, skip_serializing_if = "Option::is_none")]
     pub own_inserts: Option<OwnInserts>,
 }
 
-/// The records that this generator alone inserts: those from number `from` on. Their keys are made
-/// from their numbers plus `shift`.
+/// The numbering that keeps the inserts of one generator distinct from those of others. For records
+/// from number `from` upwards, the key is derived from the record number plus `shift`.
 #[derive(Clone, Copy, Debug, PartialEq, Eq, Serialize, Deserialize)]
 pub struct OwnInserts {
     /// The lowest record number that this generator inserts.
@@ -155,8 +156,8 @@ pub struct OwnInserts {
 }
 
 impl Workload {
-    /// Reads the workload in the file `path`, or the built-in one of that name. `overrides`
-    /// (`key=value`) replace its properties.
+    /// Loads the workload file at `path`, or the built-in workload of that name. Each of
+    /// `overrides` has the form `key=value` and replaces a property.
     pub fn load(
         path: &Path,
         overrides: &[String],
@@ -164,7 +165,7 @@ impl Workload {
         Self::load_all(&[path], overrides)
     }
 
-    /// Reads a workload from several files, as YCSB does. Later files take precedence.
+    /// Loads a workload from several files, as YCSB does. Later files take precedence.
     pub fn load_all(
         paths: &[impl AsRef<Path>],
         overrides: &[String],
@@ -184,8 +185,9 @@ impl Workload {
         Self::from_properties(&properties)
     }
 
-    /// This workload for one of several concurrent generators, which differ in their seeds: each
-    /// inserts its own records. `None` if the seed is too high for such numbers.
+    /// Adapts the workload for one of several concurrent generators with different seeds, so that
+    /// each inserts distinct records. Returns `None` if `seed` is too large for the numbering
+    /// scheme.
     pub fn in_step(mut self, seed: u64) -> Option<Self> {
         if self.proportions.insert > 0.0 {
             let shift = seed.checked_mul(OWN_INSERTS_MAX).filter(|shift| *shift < 1 << 62)?;
@@ -194,8 +196,8 @@ impl Workload {
         Some(self)
     }
 
-    /// This workload after `inserted` records were added: they can be read, and the next inserts
-    /// follow them.
+    /// Returns the workload after `inserted` records have been added, so that they can be read and
+    /// later inserts follow them.
     #[must_use]
     pub fn grown(mut self, inserted: u64) -> Self {
         self.record_count += inserted;
@@ -203,7 +205,8 @@ impl Workload {
         self
     }
 
-    /// The workload that `properties` describe, and a warning for each property without effect.
+    /// Builds a workload from `properties`, and returns a warning for each property that has no
+    /// effect.
     pub fn from_properties(
         properties: &Properties,
     ) -> Result<(Self, Vec<WorkloadWarning>), WorkloadError> {
@@ -282,13 +285,13 @@ impl Workload {
         Ok((workload, warnings(properties)))
     }
 
-    /// The length of the longest record, in bytes of its fields.
+    /// Returns the total length of the fields of the largest record, in bytes.
     pub fn record_bytes_max(&self) -> u64 {
         self.field_bytes_max().saturating_mul(self.field_count as u64)
     }
 
-    /// The mean length of a record, in bytes of its fields. Where lengths vary, it is that of a fixed
-    /// sample.
+    /// Returns the mean total length of the fields of a record, in bytes. If the lengths vary, the
+    /// mean is estimated from a fixed sample.
     pub fn record_bytes_mean(&self) -> u64 {
         let is_constant = self.field_length_distribution == LengthDistribution::Constant;
         let draws = if is_constant { 1 } else { 100_000 };
@@ -314,7 +317,7 @@ impl Workload {
         Some(fields.map(|bytes| bytes * self.field_count as u64))
     }
 
-    /// The length of the longest field in bytes.
+    /// Returns the maximum length of a field, in bytes.
     pub fn field_bytes_max(&self) -> u64 {
         match self.field_length_histogram.split_first() {
             Some((block, weights)) => block.saturating_mul(weights.len() as u64),
@@ -343,13 +346,14 @@ macro_rules! built_in {
     };
 }
 
-/// The files in `workloads/`: YCSB's core workloads, unchanged, and the project's own workloads.
+/// The names and contents of the built-in workloads in `workloads/`: YCSB's unmodified core
+/// workloads and DistKV's own.
 pub const WORKLOADS: &[(&str, &str)] = built_in!(
     "cachelib" "etc" "mixed-1k" "mixed-64k" "put-16k" "put-1k" "put-1m" "put-256k" "put-4k"
     "put-64k" "workloada" "workloadb" "workloadc" "workloadd" "workloade" "workloadf" "zippydb"
 );
 
-/// The text of the built-in workload with this name, or of the YCSB workload with this letter.
+/// Returns the text of the built-in workload `name`. A single letter selects a YCSB core workload.
 pub fn built_in_workload(name: &str) -> Option<&'static str> {
     let of_letter = format!("workload{}", name.to_lowercase());
     let found = WORKLOADS.iter().find(|(known, _)| *known == name || *known == of_letter);

@@ -12,7 +12,7 @@ use std::sync::Arc;
 use std::time::Duration;
 use thiserror::Error;
 
-/// An invalid load.
+/// An error from reading or parsing an offered load.
 #[derive(Clone, Debug, Error, PartialEq, Eq)]
 #[expect(missing_docs, reason = "the messages describe the variants and their fields")]
 pub enum OfferedError {
@@ -33,31 +33,35 @@ pub struct RateStep {
     pub seconds: f64,
 }
 
-/// The load of an open loop over a phase's window.
+/// The load that an open loop offers during the measurement window. Rates are in ops/s.
 #[derive(Clone, Debug, PartialEq, Serialize, Deserialize)]
 #[serde(rename_all = "lowercase")]
 #[expect(missing_docs, reason = "the names of the fields say what they are")]
 pub enum OfferedLoad {
-    /// One rate throughout.
+    /// A constant rate.
     Constant(f64),
     /// A rate that changes linearly over the window.
     Ramp { from: f64, to: f64 },
-    /// Constant rates one after the other. The window ends with the last one.
+    /// A sequence of constant rates. The window ends with the last step.
     Steps(Vec<RateStep>),
-    /// Due times from a file. The window ends with the last one.
+    /// Scheduled start times from a file. The window ends with the last operation.
     Trace {
         file: String,
         count: u64,
-        /// Seconds from the start of the window, ascending. They are not part of results.
+        /// The start times in ascending order, in seconds from the start of the window. They are
+        /// not stored in results.
         #[serde(skip)]
         due_seconds: Arc<[f64]>,
     },
 }
 
 impl OfferedLoad {
-    /// Reads a trace. Each line has a due time in seconds, ascending, or a pair `seconds rate`: the
-    /// rate then holds until the time of the next line, and the last line, with rate 0, ends the
-    /// trace. Blank lines and lines that start with `#` are skipped.
+    /// Reads a trace file.
+    ///
+    /// Either every line is the start time of one operation, in seconds, or every line is a pair
+    /// `seconds rate`. A rate applies until the time on the next line, and the last line ends the
+    /// trace with the rate 0. Times must not decrease. Blank lines and lines that start with `#`
+    /// are skipped.
     pub fn read_trace(path: &Path) -> Result<Self, OfferedError> {
         let file = path.display().to_string();
         match distkv_store::system::text::read(path) {
@@ -66,7 +70,7 @@ impl OfferedLoad {
         }
     }
 
-    /// Reads a trace from `text`, which errors call `file`.
+    /// Parses a trace from `text`. `file` identifies it in error messages.
     pub fn parse_trace(file: &str, text: &str) -> Result<Self, OfferedError> {
         let refused = |line, expected| OfferedError::Line { file: file.to_owned(), line, expected };
         let mut rows: Vec<(f64, Option<f64>)> = Vec::new();
@@ -106,7 +110,7 @@ impl OfferedLoad {
         }
     }
 
-    /// The length of the load, if it has one.
+    /// Returns the duration of a step sequence or trace, and `None` for other loads.
     pub fn duration(&self) -> Option<Duration> {
         let seconds = match self {
             Self::Constant(_) | Self::Ramp { .. } => return None,
@@ -116,7 +120,7 @@ impl OfferedLoad {
         Some(Duration::from_secs_f64(seconds))
     }
 
-    /// The rate for the warm-up: the first rate above 0, or the mean of a trace.
+    /// Returns the rate for the warm-up: the first positive rate, or the mean rate of a trace.
     pub fn warmup_rate(&self) -> f64 {
         match self {
             Self::Constant(rate) => *rate,
@@ -135,7 +139,8 @@ impl OfferedLoad {
         }
     }
 
-    /// The mean rate over the length of the load, or over the window.
+    /// Returns the mean rate over the duration of the load, or over the window if the load has no
+    /// duration.
     pub fn mean_rate(&self) -> f64 {
         match self {
             Self::Constant(rate) => *rate,

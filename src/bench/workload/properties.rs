@@ -16,16 +16,17 @@ use thiserror::Error;
 /// The place where a property was set.
 #[derive(Clone, Debug, PartialEq, Eq, Serialize, Deserialize)]
 pub enum Origin {
-    /// Nowhere, so its default holds.
+    /// The property was not set, so its default applies.
     Default,
-    /// In a line of a file.
+    /// A line in a file.
     Line {
         /// The file as the user named it.
         file: String,
-        /// The first line of the property, counted from 1; 0 if the file lacks it.
+        /// The line on which the property starts, counted from 1, or 0 if the file does not contain
+        /// it.
         line: usize,
     },
-    /// On the command line (`-p key=value`).
+    /// A command-line override (`-p key=value`).
     Override,
 }
 
@@ -49,7 +50,7 @@ pub struct Property {
     pub origin: Origin,
 }
 
-/// An invalid property file or override.
+/// An error from parsing a property file or an override.
 #[derive(Clone, Debug, Error, PartialEq, Eq)]
 #[expect(missing_docs, reason = "the messages describe the variants and their fields")]
 pub enum PropertiesError {
@@ -70,7 +71,7 @@ pub struct Properties {
 }
 
 impl Properties {
-    /// Reads `text`; `file` names it in errors.
+    /// Parses `text`. `file` identifies it in error messages.
     pub fn parse(file: &str, text: &str) -> Result<Self, PropertiesError> {
         let mut entries = BTreeMap::new();
         for (line, logical) in logical_lines(text) {
@@ -84,7 +85,7 @@ impl Properties {
         Ok(Self { file: file.to_owned(), files: vec![file.to_owned()], entries })
     }
 
-    /// Adds the properties of another file, which replace those that exist.
+    /// Adds the properties of another file, which take precedence over the existing ones.
     pub fn extend(&mut self, later: Self) {
         self.file = format!("{}, {}", self.file, later.file);
         self.files.extend(later.files);
@@ -103,27 +104,28 @@ impl Properties {
         Ok(())
     }
 
-    /// The property `key`, if set.
+    /// Returns the property `key`, if it is set.
     pub fn property(&self, key: &str) -> Option<&Property> {
         self.entries.get(key)
     }
 
-    /// The place where `key` was set.
+    /// Returns the place where `key` was set.
     pub fn origin(&self, key: &str) -> Origin {
         self.property(key).map_or(Origin::Default, |property| property.origin.clone())
     }
 
-    /// All properties in the order of their names.
+    /// Returns an iterator over all properties, sorted by name.
     pub fn iter(&self) -> impl Iterator<Item = (&str, &Property)> {
         self.entries.iter().map(|(key, property)| (key.as_str(), property))
     }
 
-    /// The name given to [`Properties::parse`]; several names are separated by commas.
+    /// Returns the file name that was passed to [`Properties::parse`]. The names of several files
+    /// are joined with commas.
     pub fn file(&self) -> &str {
         &self.file
     }
 
-    /// The names of the files. Later ones take precedence.
+    /// Returns the names of the files. Later files take precedence.
     pub fn files(&self) -> &[String] {
         &self.files
     }

@@ -15,35 +15,36 @@ use std::collections::BTreeMap;
 use std::fmt::Write as _;
 use std::sync::LazyLock;
 
-/// One point that both runs have.
+/// The comparison of two runs at one point that both contain.
 #[derive(Clone, Debug, Serialize)]
 pub struct Compared {
     /// The experiment, and the parameters that differ from their defaults.
     pub point: String,
     /// Ratio of the second run to the first.
     pub ratio: f64,
-    /// 95 % interval; None for one or two pairs, or if the ends are a hundredfold apart.
+    /// The 95 % confidence interval. It is `None` if there are fewer than three pairs, or if its
+    /// limits differ by a factor of more than 100.
     pub interval: Option<[f64; 2]>,
-    /// The p value, corrected over all points.
+    /// The p-value after Holm's correction over all points.
     pub p_holm: Option<f64>,
-    /// Which run is better, if the interval tells.
+    /// The verdict on the second run relative to the first.
     pub verdict: CompareVerdict,
-    /// Cost of an operation in the first run, and in the second.
+    /// The cost of an operation in the first and in the second run.
     #[serde(skip_serializing_if = "Option::is_none")]
     pub cost: Option<[Cost; 2]>,
 }
 
-/// Verdict on the second run at a point.
+/// The verdict on the second run, relative to the first, at one point.
 #[derive(Clone, Copy, Debug, PartialEq, Eq, Serialize)]
 #[serde(rename_all = "snake_case")]
 pub enum CompareVerdict {
-    /// Better by more than the threshold, and not by chance.
+    /// Significantly better, and by more than the threshold.
     Better,
-    /// Worse by more than the threshold, and not by chance.
+    /// Significantly worse, and by more than the threshold.
     Worse,
-    /// The whole interval is within the threshold.
+    /// The entire confidence interval lies within the threshold.
     Equal,
-    /// None of the other verdicts is certain.
+    /// The data supports none of the other verdicts.
     Undecided,
 }
 

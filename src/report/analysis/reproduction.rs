@@ -9,7 +9,7 @@ use crate::trials::{ParameterValues, Trial};
 use serde::Serialize;
 use std::collections::{BTreeMap, BTreeSet};
 
-/// What the second run says about a claim of the first.
+/// Whether a second run reproduces the result of a prediction in the first.
 #[derive(Clone, Copy, Debug, PartialEq, Eq, PartialOrd, Ord, Serialize)]
 #[serde(rename_all = "snake_case")]
 #[non_exhaustive]
@@ -18,27 +18,27 @@ pub enum Agreement {
     Reproduced,
     /// The intervals show that the ratios differ by more than the tolerance.
     NotReproduced,
-    /// There are too few pairs to tell a difference from noise.
+    /// There are too few pairs to distinguish a difference from noise.
     Undecided,
-    /// The second run has no ratio for the claim.
+    /// The second run has no ratio for the prediction.
     NotMeasured,
 }
 
-/// A claim as two runs have measured it.
+/// The results of one prediction in two runs.
 #[derive(Clone, Debug, Serialize)]
 #[non_exhaustive]
 pub struct Reproduction {
-    /// The name of the claim, or its id if it has none.
+    /// The name of the prediction, or its id if it has no name.
     pub name: String,
     /// Whether the runs agree.
     pub agreement: Agreement,
-    /// The share by which the larger ratio may exceed the smaller one.
+    /// The fraction by which the larger ratio may exceed the smaller one.
     pub tolerance: f64,
-    /// The claim in the first run.
+    /// The result in the first run.
     pub first: Decided,
-    /// The claim in the second run.
+    /// The result in the second run.
     pub second: Option<Decided>,
-    /// What differs between the setups of the two runs, such as `links: egress, then duplex`.
+    /// The differences between the setups of the two runs, such as `links: egress, then duplex`.
     pub differences: Vec<String>,
     /// The names of what differs.
     #[serde(skip)]

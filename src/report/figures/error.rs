@@ -3,7 +3,7 @@
 use distkv_experiment::result::ResultError;
 use thiserror::Error;
 
-/// A figure that cannot be made.
+/// An error from building, drawing or writing a figure.
 #[derive(Debug, Error)]
 #[expect(missing_docs, reason = "the messages describe the variants and their fields")]
 pub enum FigureError {
@@ -26,7 +26,7 @@ impl FigureError {
     }
 }
 
-/// The ids of two results with the same point and repeat but other parameters.
+/// The ids of two results that map to the same point and repetition but have different parameters.
 #[derive(Clone, Debug, PartialEq, Eq)]
 pub struct Mixed {
     /// Id of one result.

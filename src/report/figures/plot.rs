@@ -105,14 +105,14 @@ pub struct Timeline {
     pub events: Vec<Event>,
 }
 
-/// The value in one interval.
+/// The value of a timeline in one time interval.
 #[derive(Clone, Debug)]
 pub struct TimelinePoint {
-    /// Start of the interval, in seconds of the run.
+    /// Start of the interval, in seconds since the start of the run.
     pub from_seconds: f64,
-    /// End of the interval, in seconds of the run.
+    /// End of the interval, in seconds since the start of the run.
     pub to_seconds: f64,
-    /// Median over trials, with its interval.
+    /// The median over the trials, with its confidence interval.
     pub y: Estimate,
 }
 

@@ -34,13 +34,13 @@ enum BenchFileError {
     Empty,
 }
 
-/// Draws the last phase of each of `files` into `out`: throughput, its course over time, and the
-/// percentiles of each kind of operation.
+/// Plots the last phase of each of `files` and writes the figures to `out`. They show the
+/// throughput, the throughput over time, and the latency percentiles of each kind of operation.
 pub fn draw(files: &[PathBuf], out: &Path) -> Result<Drawn, FolderError> {
     draw_as(files, out, &Wanted::default())
 }
 
-/// Like [`draw`], in the size and the colours that are `wanted`.
+/// Plots like [`draw`], using the size and colours in `wanted`.
 pub fn draw_as(files: &[PathBuf], out: &Path, wanted: &Wanted) -> Result<Drawn, FolderError> {
     let mut trials = Vec::new();
     for (index, file) in files.iter().enumerate() {

@@ -20,34 +20,36 @@ use std::path::Path;
 /// The number of the last claim of the versions whose runs keep no copy of their claims.
 const LAST_CLAIM_WITHOUT_COPIES: u32 = 67;
 
-/// The definitions of some experiments.
+/// A set of experiments with their catalogue, predictions and prices.
 #[derive(Clone, Debug)]
 #[non_exhaustive]
 pub struct Definitions {
     /// The experiments, in the order of the catalogue.
     pub experiments: Vec<Experiment>,
-    /// Their questions and order.
+    /// The research questions and the order of the experiments.
     pub catalogue: Catalogue,
-    /// The claims about them.
+    /// The predictions and sanity checks about the experiments.
     pub claims: Claims,
-    /// The names of those claims, and the sentences of their answers.
+    /// The names and answer texts of the predictions.
     pub wordings: Wordings,
-    /// The prices of what their operations take.
+    /// The resource prices.
     pub prices: Prices,
 }
 
 impl Definitions {
-    /// The experiments at `path`, with the claims and prices beside them or the built-in ones.
+    /// Reads the experiments at `path`, together with the accompanying predictions and prices, or
+    /// the built-in ones if there are none.
     pub fn read(path: &Path) -> Result<Self, FolderError> {
         Self::read_with(path, WorkloadSource::Files)
     }
 
-    /// The prices beside the experiments at `path`, or the built-in ones.
+    /// Reads the prices that accompany the experiments at `path`, or the built-in prices if there
+    /// are none.
     pub fn prices_at(path: &Path) -> Result<Prices, ClaimsFileError> {
         read_beside(path, "prices.toml", BUILT_IN_PRICES, Prices::parse)
     }
 
-    /// Plans `request`, whose `only` may also name claims, by their ids or names.
+    /// Plans the trials for `request`. Its `only` list may also select predictions by id or name.
     pub fn plan(&self, mut request: Request, notice: &dyn Fn(&str)) -> Result<Plan, PlanError> {
         for given in std::mem::take(&mut request.only) {
             match self.claim_named(given.trim()) {
@@ -90,8 +92,8 @@ impl Definitions {
         spoilt
     }
 
-    /// Refuses a figure of `plan` that cannot be drawn. `notice` gets a line for each that this run
-    /// will not draw whole.
+    /// Checks that the figures of `plan` can be drawn, and calls `notice` for each figure that this
+    /// run will leave incomplete.
     pub fn check_figures(plan: &Plan, notice: &dyn Fn(&str)) -> Result<(), FolderError> {
         let (_, catalogue) = Catalogue::read(&plan.request.experiments)?;
         let mut experiments = plan.experiments.clone();

@@ -20,35 +20,38 @@ use std::path::{Path, PathBuf};
 const MAIN_SWEEP_FIGURES: [&str; 4] =
     ["sweep-break-even", "sweep-load-curve", "sweep-latency-distribution", "sweep-storage"];
 
-/// What [`RunFolder::draw`] writes. By default these are all figures, the summary and the report.
+/// The options of [`RunFolder::draw`]. By default, it writes all figures, the summary and the
+/// report.
 #[derive(Clone, Debug, Default)]
 #[non_exhaustive]
 pub struct Wanted {
-    /// The folder to write to instead of the run's own.
+    /// The output directory, if it is not the directory of the run.
     pub out: Option<PathBuf>,
-    /// If not empty, only these figures or those of these experiments, and no summary or report.
+    /// The figures or experiments to draw. If the list is not empty, the summary and the report are
+    /// skipped.
     pub only: Vec<String>,
-    /// Also the folder `paper`, for LaTeX.
+    /// Whether to also write the directory `paper`, for LaTeX.
     pub paper: bool,
-    /// Also the folder `histograms`.
+    /// Whether to also write the directory `histograms`.
     pub hlog: bool,
-    /// The parameter on the x axis. With it or with `metrics`, new figures are drawn, and nothing else.
+    /// The parameter on the x axis. If this or `metrics` is set, only new figures with these axes
+    /// are drawn.
     pub x: Option<String>,
-    /// The metrics of these figures.
+    /// The metrics of the new figures.
     pub metrics: Vec<Metric>,
     /// The width and the height of the figures in centimetres.
     pub size_cm: [Option<f64>; 2],
-    /// True for figures in black and white.
+    /// Whether to draw the figures in greyscale.
     pub is_grey: bool,
 }
 
-/// What [`RunFolder::draw`] has written.
+/// The output of [`RunFolder::draw`].
 #[derive(Clone, Debug)]
 #[non_exhaustive]
 pub struct Drawn {
-    /// The answers, and warnings about their trials, in lines for a terminal.
+    /// The findings and any warnings about their trials, formatted for a terminal.
     pub text: String,
-    /// The files and folders for a reader, each with a word for it.
+    /// The files and directories to show to the user, each with a label.
     pub places: Vec<(&'static str, PathBuf)>,
 }
 
@@ -73,8 +76,10 @@ impl Wanted {
 }
 
 impl RunFolder<'_> {
-    /// Draws what is `wanted`. Verdicts that the folder has stay as they are; a whole report in a
-    /// folder without any gets them first.
+    /// Writes the figures and reports that `wanted` selects.
+    ///
+    /// Existing verdicts are left unchanged. If a full report is requested and the directory has no
+    /// verdicts, they are computed first.
     pub fn draw(&self, wanted: &Wanted) -> Result<Drawn, FolderError> {
         let out = wanted.out.as_deref().unwrap_or(self.dir);
         if wanted.is_whole_report() {

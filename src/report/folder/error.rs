@@ -10,7 +10,7 @@ use distkv_experiment::result::ResultError;
 use std::path::PathBuf;
 use thiserror::Error;
 
-/// Why a folder cannot be read, decided or drawn.
+/// An error from reading, evaluating or plotting the directory of a run.
 #[derive(Debug, Error)]
 #[non_exhaustive]
 #[expect(missing_docs, reason = "the messages describe the variants")]
@@ -27,7 +27,7 @@ pub enum FolderError {
     Page(#[from] PageError),
     #[error(transparent)]
     Paper(#[from] PaperError),
-    /// Any other error, as its message with all its causes. It has no `source()`.
+    /// Any other error, as a message that includes all its causes. It has no `source()`.
     #[error("{0}")]
     Other(String),
 }

@@ -15,8 +15,10 @@ const DRAWING_INTERVAL: Duration = Duration::from_secs(20);
 /// The pause after a drawing is at least so many times as long as the drawing took.
 const PAUSE_FACTOR: u32 = 50;
 
-/// Keeps `run.json` and the report of a run up to date. Of a share it keeps only the options, because
-/// a share does not know the progress of the others.
+/// A writer that keeps `run.json` and the report up to date during a run.
+///
+/// A process that runs only a share of the trials (`--share`) records only its options, because it
+/// does not know the progress of the other processes.
 pub struct LiveReport<'a> {
     pub(super) plan: &'a Plan,
     pub(super) definitions: &'a Definitions,
@@ -32,8 +34,8 @@ enum Progress {
 }
 
 impl<'a> LiveReport<'a> {
-    /// Stores the options of the planned experiments, which the report shows in the commands under
-    /// its figures.
+    /// Records the options of the planned experiments, which the report includes in the command
+    /// below each figure.
     pub fn begin(plan: &'a Plan, defined: &'a Definitions) -> Result<Self, ResultError> {
         let mut state = RunState::read(&plan.out)?;
         let options = plan.request.options();
@@ -56,7 +58,8 @@ impl<'a> LiveReport<'a> {
         Ok(Self { plan, definitions: defined, next_drawing: Instant::now() + DRAWING_INTERVAL })
     }
 
-    /// Notes the end of the run. If the run was stopped, draws the figures so far.
+    /// Records the end of the run. If the run was stopped early, draws the figures for the results
+    /// so far.
     pub fn end(&self, is_stopped: bool) -> Result<(), ResultError> {
         self.update(if is_stopped { Progress::Stopped } else { Progress::Complete })
     }

@@ -1,4 +1,5 @@
-//! The folder of a run: reads its results, decides its predictions, and draws its figures and report.
+//! Reads the results in the directory of a run, decides its predictions, and writes its figures and
+//! report.
 
 pub(crate) mod benchmarks;
 #[cfg(test)]
@@ -29,7 +30,7 @@ use distkv_experiment::spec::overrides::Overrides;
 use distkv_experiment::spec::recorded::RecordedWorkloads;
 use std::path::Path;
 
-/// The results of a run, with the experiments as they were run.
+/// The results of a run, together with the definitions of its experiments.
 pub struct RunFolder<'a> {
     dir: &'a Path,
     definitions: Definitions,

@@ -19,12 +19,15 @@ use std::collections::BTreeSet;
 use std::path::Path;
 
 impl<'a> RunFolder<'a> {
-    /// Reads the results in `dir` for which `is_wanted` holds, with the experiments at `given`.
-    /// Without it, each experiment is read from the path that it was run from. `notice` gets a line for
-    /// everything that is left out, now and when figures are drawn.
+    /// Reads the results in `dir` that satisfy `is_wanted`.
+    ///
+    /// The experiments are read from `given`, or, if it is `None`, from the path from which each
+    /// was run. `notice` is called for everything that is excluded, both now and when figures are
+    /// drawn.
     ///
     /// # Errors
-    /// Also if none of the results is of a known experiment: a new report would not show them.
+    /// Fails if the results or the experiments cannot be read, or if no result belongs to a known
+    /// experiment, since the report would then be empty.
     pub fn read(
         dir: &'a Path,
         given: Option<&Path>,

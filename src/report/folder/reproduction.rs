@@ -9,7 +9,8 @@ use std::io;
 use std::path::{Path, PathBuf};
 use thiserror::Error;
 
-/// Judges every claim that the run in the folder `first` has measured. Checks are left out.
+/// Determines whether the run in the directory `second` reproduces each prediction that the run in
+/// `first` measured. Sanity checks are excluded.
 pub fn compare_folders(
     first: &Path,
     second: &Path,

@@ -10,9 +10,11 @@ use std::io::ErrorKind;
 use std::path::Path;
 
 impl RunFolder<'_> {
-    /// Decides the claims and writes the verdicts to the folder. Returns the tables of claims and of
-    /// checks. Claims are about the parameters in the experiment files, so experiments with overrides
-    /// do not count.
+    /// Decides the predictions, writes the verdicts to the directory of the run, and returns the
+    /// tables of predictions and of sanity checks.
+    ///
+    /// Predictions refer to the parameters in the experiment files, so experiments that were run
+    /// with overrides are ignored.
     pub fn decide(&self) -> Result<[String; 2], FolderError> {
         let Definitions { claims, wordings, .. } = &self.definitions;
         let as_written =

@@ -60,7 +60,7 @@ const LARGER_UNITS: [LargerUnit; 5] = [
     LargerUnit { base: Unit::Microseconds, factor: 1e3, symbol: "ms" },
 ];
 
-/// A number with about three significant digits; NaN stands for an unknown one.
+/// Formats a number with about three significant digits. NaN is formatted as `unknown`.
 pub fn number_text(value: f64) -> String {
     let size = value.abs();
     if value.is_nan() {
@@ -118,7 +118,8 @@ pub fn unit_symbol(unit: Unit) -> Option<&'static str> {
     Some(unit.symbol())
 }
 
-/// Words with their unit in brackets. The units `B/B` and `x` are left out: the words imply them.
+/// Appends the unit to a label, in parentheses. The units `B/B` and `x` are omitted, because the
+/// label implies them.
 pub fn with_unit(what: &str, unit: Unit) -> String {
     match unit_symbol(unit) {
         Some(symbol) => format!("{what} ({symbol})"),
@@ -131,7 +132,7 @@ pub fn ratio_number(ratio: f64) -> String {
     if ratio.abs() >= 0.1 { format!("{ratio:.2}") } else { number_text(ratio) }
 }
 
-/// A ratio as text: `2.10x (1.90-2.30)`, or `2.10x (one trial)`.
+/// Formats a ratio, for example as `2.10x (1.90-2.30)` or `2.10x (one trial)`.
 pub fn ratio_text(ratio: &Estimate) -> String {
     let value = ratio_number(ratio.value());
     match ratio.low.zip(ratio.high) {

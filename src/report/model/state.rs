@@ -16,10 +16,10 @@ pub const CLAIM_REPEATS: &str = "--claim-repeats";
 /// The state of a run that its results do not contain.
 #[derive(Clone, Debug, Default, PartialEq, Eq, Serialize, Deserialize)]
 pub struct RunState {
-    /// By experiment, the options that its trials were run with.
+    /// The options with which the trials were run, by experiment.
     #[serde(default)]
     pub options: BTreeMap<String, Vec<Given>>,
-    /// Progress of the run; None once all trials have results.
+    /// The progress of the run, or `None` once all trials have results.
     #[serde(default, skip_serializing_if = "Option::is_none")]
     pub unfinished: Option<Unfinished>,
 }
@@ -29,18 +29,18 @@ pub struct RunState {
 pub struct Unfinished {
     /// Number of trials with a result.
     pub done: usize,
-    /// Number of all planned trials.
+    /// Total number of planned trials.
     pub planned: usize,
-    /// True if the run ended early, false while it is in progress.
+    /// True if the run was stopped early, and false while it is in progress.
     pub stopped: bool,
-    /// Ids of the experiments that are run; empty in older files, which do not say.
+    /// The ids of the experiments in the run. Empty in files from older versions.
     #[serde(default)]
     pub experiments: BTreeSet<String>,
 }
 
 impl RunState {
-    /// Reads the state of the run in the directory `run`. The state is empty if there is no file,
-    /// as with results of older versions.
+    /// Reads `run.json` from the directory `run`. Returns an empty state if the file is missing, as
+    /// it is in results from older versions.
     pub fn read(run: &Path) -> Result<Self, ResultError> {
         let path = run.join(FILE);
         let parsed = match std::fs::read_to_string(&path) {
@@ -51,7 +51,7 @@ impl RunState {
         parsed.map_err(|source| ResultError::Io { path, source })
     }
 
-    /// Writes the state beside the results.
+    /// Writes `run.json` to the directory `run`.
     pub fn write(&self, run: &Path) -> Result<(), ResultError> {
         let text = serde_json::json!(self).to_string() + "\n";
         write_atomically(&run.join(FILE), text.as_bytes())

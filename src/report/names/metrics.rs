@@ -48,7 +48,7 @@ pub fn stacked_name(written: &str, style: &Adjusted) -> String {
     style.shown(&name)
 }
 
-/// A metric in words, with its unit.
+/// Returns the display name of a metric, including its unit.
 pub fn metric_label(metric: &Metric) -> String {
     with_unit(&metric.what(), metric.unit_kind())
 }

@@ -15,7 +15,7 @@ pub const SUM: &str = "sum";
 /// The height of a stacked bar whose parts are times.
 pub const SUM_OF_STAGES: &str = "time of an operation";
 
-/// A parameter's value with its unit.
+/// Formats the value of a parameter with its unit.
 pub fn parameter_text(key: &str, value: &Value) -> String {
     Parameter::named(key).value_text(value)
 }

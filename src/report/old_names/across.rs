@@ -1,7 +1,7 @@
-//! Lays out the numbers of a figure as a table for print, with a row for each position on the axes
-//! and a column for each series. Each cell holds an estimate with its interval.
+//! Print layout for the data of a figure, with one row per position on the axes and one column per
+//! series. Each cell holds an estimate with its confidence interval.
 //!
-//! The table with all columns, which programs read, is [`super::table`].
+//! For the complete, machine-readable table, see [`super::table`].
 
 use super::data::FigureData;
 use crate::format::table::{Field, PageLayout, Table};
@@ -11,18 +11,18 @@ use serde_json::Value;
 /// A table with a column for each series.
 #[derive(Clone, Debug, Default, PartialEq, Eq)]
 pub struct Across {
-    /// What the fields contain.
+    /// A description of the quantity in the cells.
     pub what: String,
-    /// Headings of the first columns, which name the place.
+    /// The headings of the leading columns, which identify the position on the axes.
     pub places: Vec<String>,
-    /// Headings of the other columns, one for each series.
+    /// The headings of the remaining columns, one per series.
     pub series: Vec<String>,
-    /// The place of each row, and a field for each series; a field without a value is empty.
+    /// The rows, each with its position labels and one cell per series. Missing values are empty.
     pub rows: Vec<(Vec<String>, Vec<String>)>,
 }
 
 impl Across {
-    /// The table of any figure.
+    /// Builds the table for a figure.
     pub fn of(data: &FigureData) -> Self {
         let PageLayout { table, heading, label_columns } = print_table(&data.to_figure());
         let headings = table.columns.iter().map(|column| match column.heading.as_str() {
@@ -40,13 +40,16 @@ impl Across {
         Self { what: heading, places, series, rows }
     }
 
-    /// A `tabular` with booktabs' rules, `title` as a comment above it. Series that do not fit side by
-    /// side continue below, and rows that do not fit on a page continue in a further `tabular`.
+    /// Formats the table as a LaTeX `tabular` with booktabs rules, preceded by `title` as a
+    /// comment.
+    ///
+    /// Series that exceed the page width continue below, and rows that exceed the page height
+    /// continue in another `tabular`.
     pub fn tex(&self, title: &str) -> String {
         self.to_layout().tex(title)
     }
 
-    /// Approximate width of [`Self::tex`] in characters.
+    /// Returns the approximate width of [`Self::tex`], in characters.
     #[expect(clippy::cast_possible_truncation, reason = "a table is at most a page wide")]
     pub fn width(&self) -> usize {
         // A digit is half an em wide.

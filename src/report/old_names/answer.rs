@@ -1,10 +1,11 @@
-//! Decides every claim of a run: it holds, it does not, or its ratio is near its threshold.
+//! Decides whether each prediction of a run holds, fails, or has a ratio too close to its
+//! threshold.
 //!
-//! Where the runner chooses the number of pairs, a confidence sequence decides, which allows it to
-//! stop at any time. The interval of each of c claims has alpha = 0.05 / c (Bonferroni's
-//! correction), so that all intervals hold together. Checks are corrected as a separate family.
-//! Each family consists of all its entries in the file of claims, so that no verdict depends on
-//! what else was run.
+//! When the runner chooses the number of pairs adaptively, the verdict is based on a confidence
+//! sequence, which remains valid whenever the runner stops. With c predictions, each interval uses
+//! alpha = 0.05 / c (Bonferroni correction), so that all intervals hold simultaneously. Sanity
+//! checks are corrected as a separate family. Each family comprises all of its entries in the
+//! prediction file, so no verdict depends on which other experiments were run.
 
 pub use crate::analysis::predictions::Outcome;
 pub use crate::analysis::predictions::claims_json::Answer;

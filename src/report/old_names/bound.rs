@@ -1,7 +1,8 @@
-//! Theoretical bounds, drawn beside the measured values.
+//! Analytical bounds, which are plotted alongside the measured values.
 //!
-//! A bound follows from the configurations of the trials alone, except for the time of a sync: that
-//! is the least value that the trials measured. A bound with several values at one x is not drawn.
+//! A bound is calculated from the configurations of the trials. The only measured input is the sync
+//! latency, for which the lowest value among the trials is used. A bound that has several values at
+//! one x is not drawn.
 
 use crate::figures::bounds::TrialsAt;
 use crate::trials::Trial;
@@ -9,17 +10,17 @@ use distkv_experiment::figure_spec::BoundKind;
 use distkv_experiment::metric::Metric;
 use distkv_experiment::result::TrialResult;
 
-/// A theoretical line.
+/// The line of an analytical bound.
 #[derive(Clone, Debug, PartialEq)]
 pub struct Bound {
     /// Name in the legend.
     pub name: String,
-    /// Points (x, y) in the order of x.
+    /// The points (x, y), sorted by x.
     pub points: Vec<(f64, f64)>,
 }
 
-/// The lines of `kind` for `metric`; `cells` are the trials at each x. If the bound depends on the
-/// code, replication and coding have a line each.
+/// Returns the bounds of `kind` for `metric`, where `cells` holds the trials at each x. If the
+/// bound depends on the code, replication and erasure coding have separate lines.
 pub fn bounds(kind: BoundKind, metric: &Metric, cells: &[(f64, Vec<&TrialResult>)]) -> Vec<Bound> {
     let trials: Vec<Vec<Trial>> =
         cells.iter().map(|(_, results)| Trial::from_results(results.iter().copied())).collect();

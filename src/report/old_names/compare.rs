@@ -1,8 +1,8 @@
-//! Comparison of two runs, point by point.
+//! Point-by-point comparison of two runs.
 //!
-//! A point is a configuration without its seed; trials of one repeat are paired. All points are one
-//! family for Holm's correction. A difference below the threshold counts as equal, whatever its p
-//! value.
+//! A point is a configuration without its seed, and trials of the same repetition are paired. All
+//! points form one family for Holm's correction. A difference below the threshold counts as equal,
+//! regardless of its p-value.
 
 pub use crate::analysis::regression::{CompareVerdict, Compared};
 
@@ -12,12 +12,12 @@ use distkv_experiment::metric::Metric;
 use distkv_experiment::result::TrialResult;
 use std::collections::BTreeMap;
 
-/// Compares every point that both runs have; the second list names the points that only the first
-/// run has.
+/// Compares two runs at every point that both contain. Also returns the names of the points that
+/// only the first run contains.
 ///
-/// `threshold` is a share: 0.05 for five percent. `again` is a second run of the first binary. The
-/// difference between the two runs of that binary shows how much the machine itself may have
-/// changed between runs, which repeats within a run cannot show.
+/// `threshold` is a fraction, such as 0.05 for 5 %. `again` is a second run of the first binary.
+/// The difference between the two runs of that binary estimates how much the machine drifts between
+/// runs, which repetitions within a run cannot reveal.
 pub fn compare(
     first: &[TrialResult],
     second: &[TrialResult],

@@ -1,7 +1,8 @@
-//! Cost of an operation on all nodes together: CPU time, bytes written and sent, and money by a
-//! table of prices.
+//! The cost of an operation, summed over all nodes: CPU time, bytes written, bytes sent, and a
+//! monetary cost based on a price table.
 //!
-//! The money is a sum over the measured resources, not a bill: idle machines cost as much.
+//! The monetary cost covers only the measured resource usage. It is not an estimate of a bill,
+//! which would also charge for idle machines.
 
 pub use crate::analysis::costs::{Cost, Prices};
 
@@ -9,8 +10,8 @@ use crate::trials::Trial;
 use distkv_experiment::result::TrialResult;
 
 impl Cost {
-    /// Cost of an operation in the run of a trial; None if no operation was completed, or if the
-    /// trial does not measure operations under load.
+    /// Returns the cost of an operation in the run phase of a trial, or `None` if no operation
+    /// completed or the trial does not measure operations under load.
     pub fn of(result: &TrialResult) -> Option<Self> {
         Self::from_trial(&Trial::new(result.clone()))
     }

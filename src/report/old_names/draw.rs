@@ -1,4 +1,4 @@
-//! Drawing of one figure as SVG, PNG and PDF. The same data gives the same bytes.
+//! Renders a figure as SVG, PNG and PDF. The same data always produces identical files.
 
 use super::data::FigureData;
 use crate::figures::{Figure, FigureError};
@@ -8,11 +8,11 @@ use crate::render::plot::Theme;
 /// One figure in every format.
 #[derive(Clone, Debug, PartialEq, Eq)]
 pub struct Drawing {
-    /// SVG with text as outlines.
+    /// The SVG, with text converted to outlines.
     pub svg: String,
-    /// PNG with 300 dots per inch.
+    /// The PNG, at 300 dpi.
     pub png: Vec<u8>,
-    /// PDF with its font embedded; never None.
+    /// The PDF, with its font embedded. It is never `None`.
     pub pdf: Option<Vec<u8>>,
 }
 
@@ -21,12 +21,13 @@ pub fn draw(data: &FigureData) -> Result<Drawing, FigureError> {
     draw_alone(&data.to_figure(), data.adjusted.bare)
 }
 
-/// Same as [`draw`], without title and footnote, which the caption beside the figure contains.
+/// Draws the figure like [`draw`], but omits the title and footnote, which belong in the caption.
 pub fn draw_bare(data: &FigureData) -> Result<Drawing, FigureError> {
     draw_alone(&data.to_figure(), true)
 }
 
-/// The figure as SVG for `report.html`, in the colours of the page and without a fixed size.
+/// Draws the figure as an SVG for `report.html`, in the colours of the page and without a fixed
+/// size.
 pub fn for_page(data: &FigureData) -> Result<String, FigureError> {
     let figure = data.to_figure();
     match theme_for(&figure).draw_inline(&figure, data.adjusted.bare) {
@@ -35,7 +36,7 @@ pub fn for_page(data: &FigureData) -> Result<String, FigureError> {
     }
 }
 
-/// True, because every build draws PDFs.
+/// Always returns true, because every build supports PDF output.
 pub const fn has_pdf() -> bool {
     true
 }

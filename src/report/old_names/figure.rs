@@ -1,7 +1,7 @@
-//! Writes every figure that has results: SVG, PNG and PDF, with the plotted points
-//! as CSV and a LaTeX table.
+//! Writes each figure that has results as SVG, PNG and PDF, and its data as CSV and as a LaTeX
+//! table.
 //!
-//! Figures depend on results alone: the same results give the same bytes.
+//! Figures depend only on the results, so the same results always produce identical files.
 
 pub use crate::figures::FigureError;
 pub use crate::figures::diagnostics::check_plan;
@@ -16,7 +16,8 @@ use distkv_experiment::Experiment;
 use distkv_experiment::result::TrialResult;
 use std::path::Path;
 
-/// Draws into `dir` all figures of `experiments` for which `results` have points.
+/// Draws every figure of `experiments` for which `results` contain data, and writes the files to
+/// `dir`.
 pub fn draw_all(
     experiments: &[Experiment],
     results: &[TrialResult],
@@ -27,8 +28,8 @@ pub fn draw_all(
     Ok(figures.iter().map(FigureData::from_figure).collect())
 }
 
-/// Messages about selections and names in figures that match no trial. Each names the figures, the
-/// key and the available values.
+/// Returns a message for each selection or name in a figure that matches no trial. The message
+/// lists the affected figures, the key and the available values.
 pub fn unmatched(experiments: &[Experiment], results: &[TrialResult]) -> Vec<String> {
     diagnostics::messages(&diagnostics::find_problems(experiments, &Trial::from_results(results)))
 }

@@ -1,4 +1,4 @@
-//! The first questions of a run, each with the caption of the figure that answers it.
+//! The main research questions of a run, each with the caption of the figure that answers it.
 
 use super::built_in_catalogue;
 use super::caption::sentence;
@@ -9,8 +9,8 @@ use std::fmt::Write as _;
 /// The number of findings: as many as a reader takes in at once.
 const COUNT: usize = 5;
 
-/// The chapters of reports up to commit 4a5afaf7. Questions and their order now stand in the
-/// experiment files.
+/// The report chapters and their experiments in older versions. The questions and their order are
+/// now defined in the experiment files.
 #[rustfmt::skip]
 pub const STORY: [(&str, &[&str]); 4] = [
     ("When does coding pay?", &[
@@ -36,7 +36,7 @@ pub const STORY: [(&str, &[&str]); 4] = [
 /// A question with its answer.
 #[derive(Clone, Debug)]
 pub struct Finding<'a> {
-    /// The question in words.
+    /// The text of the question.
     pub question: String,
     /// The caption of the figure.
     pub answer: String,
@@ -44,10 +44,11 @@ pub struct Finding<'a> {
     pub figure: &'a FigureData,
 }
 
-/// The questions of the built-in experiments that these figures answer.
+/// Returns the questions of the built-in experiments that `figures` answer.
 ///
-/// Each of the first experiments has one, from its figure with `paper = true` or else its first. The
-/// title of that figure stands in for a missing question.
+/// Each of the first five experiments contributes one finding, from its figure with `paper = true`
+/// or otherwise from its first figure. If an experiment has no question, the title of that figure
+/// is used.
 pub fn findings<'a>(figures: &[&'a FigureData]) -> Vec<Finding<'a>> {
     let catalogue = built_in_catalogue();
     let mut figures = figures.to_vec();
@@ -65,7 +66,7 @@ pub fn findings<'a>(figures: &[&'a FigureData]) -> Vec<Finding<'a>> {
     findings
 }
 
-/// The findings as a numbered list; empty when there is none.
+/// Formats the findings as a numbered list, which is empty if there are none.
 pub fn list(figures: &[FigureData]) -> String {
     let figures: Vec<&FigureData> = figures.iter().collect();
     let mut text = String::new();
@@ -75,7 +76,7 @@ pub fn list(figures: &[FigureData]) -> String {
     text
 }
 
-/// The position of an experiment in [`STORY`].
+/// Returns the position of an experiment in [`STORY`].
 pub fn rank(experiment: &str) -> usize {
     let ids = || STORY.iter().flat_map(|(_, ids)| *ids);
     ids().position(|id| *id == experiment).unwrap_or_else(|| ids().count())

@@ -1,5 +1,6 @@
-//! The released paths and types, as re-exports of the layers and as conversions to and from their
-//! types. Each public module here is one of the crate's. No layer imports any of this.
+//! Paths and types that are kept for compatibility, as re-exports of the layers and conversions to
+//! and from their types. Each public module here is re-exported at the crate root. No layer imports
+//! any of them.
 
 pub mod across;
 pub mod answer;
@@ -21,7 +22,7 @@ pub mod summary;
 pub mod table;
 
 pub mod benchmarks {
-    //! Figures of the JSON files of `distkv bench`, side by side.
+    //! Figures that compare the JSON results of several `distkv bench` runs.
 
     pub use crate::folder::benchmarks::{draw, draw_as};
 }
@@ -36,8 +37,10 @@ pub mod hlog {
     use std::path::Path;
 
     /// Writes `folder/EXPERIMENT-TRIAL.PHASE.hlog` for each phase of `results` that has latencies,
-    /// and returns the number of files. A file has one line per kind of operation, in nanoseconds, the
-    /// unit that other tools expect.
+    /// and returns the number of files.
+    ///
+    /// Each file has one line per kind of operation. Values are in nanoseconds, as other tools
+    /// expect.
     pub fn write_all(folder: &Path, results: &[TrialResult]) -> Result<usize, HlogError> {
         crate::output::hlog::write(folder, &Trial::from_results(results))
     }

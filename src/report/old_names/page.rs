@@ -1,8 +1,9 @@
-//! The page `report.html`: one screen with all answers, a section for each with its figures, table and
-//! method, the environment, and the checks. Each figure is there once, with its data and command.
+//! The page `report.html`, which contains an overview of all answers, a section per answer with its
+//! figures, table and method, the environment, and the sanity checks. Each figure appears once,
+//! with its data and the command that reproduces it.
 //!
-//! The page is one file that fetches nothing: styles, script and figures are inline, and its
-//! content security policy forbids all else. The same files of a run give the same bytes.
+//! The page is self-contained: styles, script and figures are inline, and its content security
+//! policy forbids external resources. The same result files always produce an identical page.
 
 pub use crate::analysis::predictions::ClaimsError;
 pub use crate::model::{Given, RunState, Unfinished};
@@ -28,19 +29,19 @@ use std::path::{Path, PathBuf};
 /// The input of the page.
 #[derive(Clone, Copy, Debug)]
 pub struct Content<'a> {
-    /// Directory of the run, which the commands on the page name.
+    /// The directory of the run, as it appears in the commands on the page.
     pub run: &'a Path,
     /// All experiments, before a profile is applied.
     pub experiments: &'a [Experiment],
     /// Figures with their SVG.
     pub figures: &'a [(&'a FigureData, String)],
-    /// All results, invalid ones too.
+    /// All results, including invalid ones.
     pub results: &'a [TrialResult],
-    /// The text of `claims.json`, when there is one.
+    /// The contents of `claims.json`, if it exists.
     pub claims: Option<&'a str>,
-    /// Prices of what operations take.
+    /// The resource prices.
     pub prices: &'a Prices,
-    /// The claims of `claims.toml`, whose trials may have more repeats.
+    /// The predictions in `claims.toml`, whose trials may have additional repetitions.
     pub stated_claims: &'a Claims,
 }
 
@@ -55,7 +56,7 @@ pub fn write(
     write_to(run, run, experiments, figures, results)
 }
 
-/// Same as [`write()`], but writes the page into the directory `out`.
+/// Writes the page like [`write()`], but into the directory `out`.
 pub fn write_to(
     out: &Path,
     run: &Path,
@@ -67,7 +68,8 @@ pub fn write_to(
     write_priced(out, run, experiments, figures, results, &prices, &Claims::built_in()?)
 }
 
-/// Same as [`write_to`], with other prices and claims than the built-in ones.
+/// Writes the page like [`write_to`], with the given prices and predictions instead of the built-in
+/// ones.
 pub fn write_priced(
     out: &Path,
     run: &Path,
@@ -98,7 +100,7 @@ pub fn write_priced(
     html::write(out, &Report::new(run), &Theme::new(&figures, experiments))
 }
 
-/// The whole page of a finished run.
+/// Returns the HTML of the page for a finished run.
 pub fn html(content: &Content<'_>) -> Result<String, ClaimsError> {
     let figures: Vec<Figure> = content.figures.iter().map(|(data, _)| data.to_figure()).collect();
     let drawings: Drawings<'_> =

@@ -1,18 +1,20 @@
-//! Ratios of paired trials: their interval, and the test against a threshold.
+//! Confidence intervals and threshold tests for the ratios of paired trials.
 //!
-//! Ratios multiply, so all statistics use logarithms: Student's t on the log ratios of pairs
-//! (trials of one repeat share a seed and run close together in time). Several tests at once are
-//! corrected by Holm's method. One pair decides nothing, and neither do two: with one degree of
-//! freedom the width of their interval is a matter of chance.
+//! Trials of the same repetition form a pair, because they share a seed and run close together in
+//! time. Ratios are multiplicative, so the statistics apply Student's t distribution to the log
+//! ratios of the pairs. Multiple tests are corrected with Holm's method. At least three pairs are
+//! required, because with a single degree of freedom the width of the interval is largely a matter
+//! of chance.
 
 pub use crate::statistics::paired::{PAIRS_MIN, SIGNIFICANT, Tested, holm, holm_levels};
 
 use crate::trials::Trial;
 use distkv_experiment::result::TrialResult;
 
-/// True if two trials may form a pair. False if the run was resumed between them with another
-/// program or on another machine, whose difference would count for one of them, and false for
-/// different models of links.
+/// Returns true if two trials may form a pair.
+///
+/// They may not if they used different link models, or if the run was resumed between them with a
+/// different binary or on a different machine, which would bias their ratio.
 pub fn stand_together(first: &TrialResult, second: &TrialResult) -> bool {
     Trial::new(first.clone()).can_pair_with(&Trial::new(second.clone()))
 }

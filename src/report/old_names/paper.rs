@@ -1,8 +1,8 @@
-//! The directory `paper/`: the selected figures as PDF with their tables, and a LaTeX file that
-//! includes them all.
+//! The directory `paper/`, which contains the selected figures as PDF, their tables, and a LaTeX
+//! file that includes them all.
 //!
-//! Plain pdflatex compiles the file, with only geometry, graphicx and booktabs as packages. A caption
-//! has the title of its figure and its conditions.
+//! The file compiles with pdflatex and needs only the packages geometry, graphicx and booktabs.
+//! Each caption states the title of the figure and its experimental conditions.
 
 pub use crate::output::latex::paper::PaperError;
 
@@ -16,7 +16,7 @@ use std::path::{Path, PathBuf};
 /// Writes `paper/` into the directory of a run and returns the path of `main.tex`.
 ///
 /// # Errors
-/// [`PaperError`].
+/// Returns [`PaperError`] if a figure cannot be drawn or a file cannot be written.
 pub fn write(run: &Path, figures: &[FigureData]) -> Result<PathBuf, PaperError> {
     let (main, _) = write_figures(run, figures)?;
     let figures = to_figures(figures);
@@ -24,10 +24,11 @@ pub fn write(run: &Path, figures: &[FigureData]) -> Result<PathBuf, PaperError> 
     Ok(main)
 }
 
-/// Like [`write()`], but leaves `main.tex` as it is. Also returns the figures written.
+/// Writes the figures like [`write()`], but leaves `main.tex` unchanged. Also returns the figures
+/// that were written.
 ///
 /// # Errors
-/// As [`write()`].
+/// Fails in the same cases as [`write()`].
 pub fn write_figures(
     run: &Path,
     figures: &[FigureData],
@@ -39,13 +40,13 @@ pub fn write_figures(
     Ok((paper::main_path(run), chosen(figures.iter()).into_iter().cloned().collect()))
 }
 
-/// The figures marked `paper = true`, or all figures if none is marked.
+/// Returns the figures marked `paper = true`, or all figures if none is marked.
 pub fn chosen<'a>(figures: impl Iterator<Item = &'a FigureData> + Clone) -> Vec<&'a FigureData> {
     let marked: Vec<&FigureData> = figures.clone().filter(|data| data.adjusted.paper).collect();
     if marked.is_empty() { figures.collect() } else { marked }
 }
 
-/// The text of `main.tex`, which includes every figure with its caption and its table.
+/// Returns the contents of `main.tex`, which includes every figure with its caption and table.
 pub fn main_tex(figures: &[FigureData]) -> String {
     let figures = to_figures(figures);
     let reports = FigureReport::for_all(&figures);

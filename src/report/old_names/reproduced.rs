@@ -1,7 +1,7 @@
-//! Tells for each claim of one run whether another run has reproduced it.
+//! Determines whether a second run reproduces the result of each prediction in the first.
 //!
-//! Claims are ratios within a run, so they carry over to other machines far better than the absolute
-//! numbers that [`crate::compare`] looks at.
+//! Predictions concern ratios within a run, so they transfer to other machines far better than the
+//! absolute values that [`crate::compare`] examines.
 
 pub use crate::analysis::reproduction::{Agreement, Reproduction};
 pub use crate::folder::reproduction::compare_folders as claims;

@@ -1,4 +1,5 @@
-//! `summary.md`, which has the answers of a run with their methods, and the warnings about its trials.
+//! The file `summary.md`, which contains the answers of a run, their methods, and warnings about
+//! its trials.
 
 use super::data::FigureData;
 use super::{built_in_catalogue, findings, to_figures};
@@ -17,7 +18,8 @@ use distkv_experiment::result::TrialResult;
 use distkv_experiment::spec::recorded::WorkloadSource;
 use std::path::Path;
 
-/// The text of `summary.md` without costs; figures are linked relative to the output directory.
+/// Returns the contents of `summary.md`, without costs. Links to figures are relative to the output
+/// directory.
 pub fn markdown(
     experiments: &[Experiment],
     figures: &[FigureData],
@@ -27,7 +29,7 @@ pub fn markdown(
     priced(experiments, figures, results, set_aside, None)
 }
 
-/// Same as [`markdown`], with the cost of operations if there are `prices`.
+/// Returns the summary like [`markdown`], and includes the cost of operations if `prices` is given.
 pub fn priced(
     experiments: &[Experiment],
     figures: &[FigureData],
@@ -59,18 +61,19 @@ pub fn priced(
     summary::text(&Report::new(run), costs)
 }
 
-/// A paragraph for each condition of the machine that has distorted valid trials; else empty.
+/// Returns a paragraph for each machine condition that distorted valid trials, or an empty string
+/// if there is none.
 pub fn warnings(results: &[TrialResult]) -> String {
     paragraphs(quality::warnings(&Quality::new(&Trial::from_results(results))))
 }
 
-/// A warning if the host of a virtual machine withheld its cores from valid trials; else empty.
+/// Returns a warning if valid trials suffered CPU steal, and an empty string otherwise.
 pub fn stolen_time(results: &[TrialResult]) -> String {
     let remark = quality::cpu_steal(&Quality::new(&Trial::from_results(results)));
     paragraphs(remark.map(|remark| remark.warning.unwrap_or(remark.fact)))
 }
 
-/// A line per figure, then the findings.
+/// Returns one line per figure, followed by the findings.
 pub fn brief(figures: &[FigureData]) -> String {
     let lines = terminal::findings(&FigureReport::for_all(&to_figures(figures)));
     format!("{lines}\n{}", findings::list(figures))

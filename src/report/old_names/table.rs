@@ -1,5 +1,5 @@
-//! A table, and its writer for each format: exact in CSV for programs, and rounded for people in LaTeX
-//! (booktabs).
+//! Tables and their output formats: CSV with exact values, and LaTeX (booktabs) with rounded
+//! values.
 
 pub use crate::format::escape::latex as tex_escaped;
 pub use crate::format::table::{Column, Field, Table};
@@ -8,7 +8,7 @@ use super::data::FigureData;
 use crate::render::tables::data_table;
 
 impl Table {
-    /// The table of any figure.
+    /// Builds the table of a figure's data.
     pub fn of(data: &FigureData) -> Self {
         data_table(&data.to_figure())
     }

@@ -7,7 +7,7 @@ use crate::text::predictions::{pair_remarks, reason};
 use crate::trials::Note;
 use std::fmt::Write as _;
 
-/// Text in place of an interval that says nothing.
+/// The text that replaces a confidence interval that is unavailable or too wide to be informative.
 pub const TOO_FEW: &str = "too few pairs";
 
 /// The text of `claims.md`. The file of claims defines `defined_count` predictions beside its checks.

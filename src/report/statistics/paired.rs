@@ -8,7 +8,7 @@
 use distkv_experiment::stats::{TRIALS_MIN, mean_and_error};
 use statrs::distribution::{ContinuousCDF as _, StudentsT};
 
-/// A ratio over pairs, tested against a threshold.
+/// The ratio of paired trials and the result of its test against a threshold.
 #[derive(Clone, Copy, Debug, PartialEq)]
 #[expect(missing_docs, reason = "the names of the fields say what they are")]
 pub struct Tested {
@@ -16,25 +16,28 @@ pub struct Tested {
     pub ratio: f64,
     pub low: f64,
     pub high: f64,
-    /// Two-sided p value of the hypothesis that the ratio equals the threshold, uncorrected.
+    /// The uncorrected two-sided p-value for the hypothesis that the ratio equals the threshold.
     pub p: f64,
     pub pairs: usize,
     /// Standard error of the logarithm of the ratio.
     pub error: f64,
-    /// Further error of the logarithm, which all pairs have in common.
+    /// The systematic error of the log ratio, which all pairs share.
     pub slack: f64,
 }
 
 impl Tested {
-    /// Tests pairs `(above, below)` against `threshold`. None for fewer than [`PAIRS_MIN`] pairs,
-    /// and if a number is not positive: a test without that pair would leave out the worst result.
+    /// Tests the ratios of the pairs `(above, below)` against `threshold`.
+    ///
+    /// Returns `None` if there are fewer than [`PAIRS_MIN`] pairs, or if any value is not positive,
+    /// because dropping such a pair would discard the worst result.
     pub fn of(pairs: &[(f64, f64)], threshold: f64) -> Option<Self> {
         Self::of_bracketed(pairs, threshold, 0.0)
     }
 
-    /// Same as [`Tested::of`], for numbers that are each known only up to a factor.
-    /// `systematic_error` is the largest sum of the logarithms of both factors. Repetition does not
-    /// reduce this error, so all of it is added to the interval.
+    /// Tests like [`Tested::of`], for values that are each known only to within a factor.
+    ///
+    /// `systematic_error` is the largest sum of the logarithms of the two factors of a pair.
+    /// Repetition does not reduce this error, so it is added to the interval in full.
     pub fn of_bracketed(
         pairs: &[(f64, f64)],
         threshold: f64,
@@ -69,16 +72,18 @@ impl Tested {
         Some(Self { low, high, ..tested })
     }
 
-    /// The interval that misses the true ratio with probability `alpha`.
+    /// Returns the confidence interval of the ratio at the level `1 - alpha`.
     pub fn interval(&self, alpha: f64) -> Option<[f64; 2]> {
         let student = StudentsT::new(0.0, 1.0, self.pairs as f64 - 1.0).ok()?;
         let factor = (student.inverse_cdf(1.0 - alpha / 2.0) * self.error + self.slack).exp();
         Some([self.ratio / factor, self.ratio * factor])
     }
 
-    /// Same as [`Tested::interval`], but None if the ends are a hundredfold apart, which says
-    /// nothing. Three pairs give such an interval if they differ a little and are tested among
-    /// many.
+    /// Returns the interval like [`Tested::interval`], or `None` if its limits differ by a factor
+    /// of more than 100.
+    ///
+    /// Such an uninformative interval can result from three slightly different pairs after a
+    /// correction for many comparisons.
     pub fn telling(&self, alpha: f64) -> Option<[f64; 2]> {
         self.interval(alpha).filter(is_informative)
     }
@@ -89,10 +94,10 @@ pub fn is_informative([low, high]: &[f64; 2]) -> bool {
     *high <= 100.0 * low
 }
 
-/// Fewest pairs that have an interval and can decide.
+/// The minimum number of pairs for a confidence interval and a verdict.
 pub const PAIRS_MIN: usize = TRIALS_MIN;
 
-/// The p values in the given order, after Holm's correction.
+/// Applies Holm's correction to the p-values and returns them in their original order.
 pub fn holm(ps: &[f64]) -> Vec<f64> {
     let mut corrected = vec![0.0; ps.len()];
     let mut highest: f64 = 0.0;
@@ -104,8 +109,9 @@ pub fn holm(ps: &[f64]) -> Vec<f64> {
     corrected
 }
 
-/// The level at which Holm's method tests each p value, if the level of all together is
-/// [`SIGNIFICANT`]. An interval at this level agrees with the decision of the test.
+/// Returns the significance level at which Holm's method tests each p-value, for a family-wise
+/// level of [`SIGNIFICANT`]. A confidence interval at this level agrees with the result of the
+/// test.
 pub fn holm_levels(ps: &[f64]) -> Vec<f64> {
     let mut levels = vec![SIGNIFICANT; ps.len()];
     for (rank, index) in ascending_order(ps).into_iter().enumerate() {
@@ -123,7 +129,7 @@ fn ascending_order(ps: &[f64]) -> Vec<usize> {
 
 /// Least standard error that is assumed for a log ratio: a tenth of a percent.
 const LEAST_ERROR: f64 = 0.001;
-/// A corrected p value below this level decides.
+/// The significance level for corrected p-values.
 pub const SIGNIFICANT: f64 = 0.05;
 
 #[cfg(test)]

@@ -78,8 +78,11 @@ impl Sequence {
 }
 
 impl Tested {
-    /// The interval that, with all earlier and later ones, misses the true ratio with probability
-    /// `alpha` at most. None if there are too few pairs for any bound.
+    /// Returns the current interval of the confidence sequence, or `None` if there are too few
+    /// pairs to bound the ratio.
+    ///
+    /// With probability at least `1 - alpha`, this interval and all earlier and later ones contain
+    /// the true ratio.
     pub fn sequential(&self, alpha: f64) -> Option<[f64; 2]> {
         let factor = (half_width(self.pairs, alpha)? * self.error + self.slack).exp();
         Some([self.ratio / factor, self.ratio * factor])

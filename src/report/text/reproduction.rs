@@ -8,7 +8,8 @@ use crate::format::table::{Field, Table};
 use distkv_store::system::quoting::one_line;
 use std::collections::{BTreeMap, BTreeSet};
 
-/// Returns a table for the terminal, which ends with the tolerance and a tally.
+/// Formats the comparison as a table for the terminal, followed by the tolerance and a count of the
+/// results.
 pub fn table(rows: &[Reproduction]) -> String {
     let headings = ["first", "verdict", "second", "verdict", "result", "prediction"];
     let mut text = Table::for_people(headings, rows.iter().map(fields)).plain();

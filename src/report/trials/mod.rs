@@ -14,5 +14,5 @@ pub use note::Note;
 pub use parameters::{ParameterList, ParameterValues, matches, same};
 pub use trial::{Trial, peak_metric};
 
-/// Above this share of failed operations a point is drawn hollow.
+/// The fraction of failed operations above which a point is drawn hollow.
 pub const ERROR_SHARE_BOUND: f64 = 0.01;

@@ -19,7 +19,7 @@ const KEY_BYTES_MAX: u32 = 64 << 10;
 /// Length of the longest value that any cluster accepts.
 const VALUE_BYTES_MAX: u32 = 16 << 20;
 
-/// One key and its value.
+/// A key-value pair in an archive.
 #[derive(Clone, Debug, PartialEq, Eq)]
 pub struct ArchiveRow {
     /// The key.
@@ -28,7 +28,7 @@ pub struct ArchiveRow {
     pub value: Vec<u8>,
 }
 
-/// Why an archive could not be read or written.
+/// An error from reading or writing an archive.
 #[derive(Debug, Error)]
 #[expect(missing_docs, reason = "the names of the fields say what they are")]
 pub enum ArchiveError {
@@ -38,25 +38,25 @@ pub enum ArchiveError {
     /// The file is not an archive.
     #[error("not a file written by 'distkv export'")]
     NotAnArchive,
-    /// The archive has another format version.
+    /// The archive has an unsupported format version.
     #[error("format version {found}; this binary reads version {VERSION}: use a newer one")]
     Version { found: u32 },
-    /// The archive ends early.
+    /// The archive is truncated.
     #[error("truncated after {rows} rows: export it again")]
     CutShort {
-        /// Whole rows before the cut.
+        /// The number of complete rows before the truncation.
         rows: u64,
     },
-    /// A checksum, a length or a tag is wrong.
+    /// A checksum, length or record type is invalid.
     #[error("damaged in row {row}: {problem}; export it again")]
     Damaged {
-        /// Counted from 1.
+        /// The number of the damaged row, starting at 1.
         row: u64,
         problem: &'static str,
     },
 }
 
-/// Writes an archive.
+/// A streaming writer of archives.
 #[derive(Debug)]
 pub struct ArchiveWriter<W> {
     to: W,
@@ -64,7 +64,7 @@ pub struct ArchiveWriter<W> {
     sums: Sums,
 }
 
-/// Reads an archive, row by row.
+/// A streaming reader of archives.
 #[derive(Debug)]
 pub struct ArchiveReader<R> {
     from: R,
@@ -99,20 +99,21 @@ fn row_sum(head: &[u8], key: &[u8], value: &[u8]) -> u64 {
 }
 
 impl<W: Write> ArchiveWriter<W> {
-    /// Begins an archive.
+    /// Creates a writer and writes the archive header to `to`.
     ///
     /// # Errors
-    /// The error of `to`.
+    /// Fails if writing to `to` fails.
     pub fn new(mut to: W) -> io::Result<Self> {
         to.write_all(&MAGIC)?;
         to.write_all(&VERSION.to_le_bytes())?;
         Ok(Self { to, rows: 0, sums: Sums::default() })
     }
 
-    /// Adds a row.
+    /// Appends a row.
     ///
     /// # Errors
-    /// The error of the writer, or an error for a row longer than any cluster accepts.
+    /// Fails if the underlying writer fails, or if the key or value is larger than any cluster
+    /// accepts.
     pub fn push(&mut self, key: &[u8], value: &[u8]) -> io::Result<()> {
         let too_long = || io::Error::other("a row above the maximum size");
         let fits = |length: usize, max: u32| u32::try_from(length).ok().filter(|len| *len <= max);
@@ -128,10 +129,10 @@ impl<W: Write> ArchiveWriter<W> {
         Ok(())
     }
 
-    /// Writes the end of the archive. Returns the writer, flushed.
+    /// Writes the archive trailer, then flushes and returns the underlying writer.
     ///
     /// # Errors
-    /// The error of the writer.
+    /// Fails if the underlying writer fails.
     pub fn finish(mut self) -> io::Result<W> {
         self.to.write_all(&[END])?;
         self.to.write_all(&self.rows.to_le_bytes())?;
@@ -142,10 +143,10 @@ impl<W: Write> ArchiveWriter<W> {
 }
 
 impl<R: Read> ArchiveReader<R> {
-    /// Reads the head of an archive.
+    /// Creates a reader and checks the archive header.
     ///
     /// # Errors
-    /// [`ArchiveError`] if `from` is not an archive of this format version.
+    /// Returns [`ArchiveError`] if `from` is not an archive in the supported format version.
     pub fn new(mut from: R) -> Result<Self, ArchiveError> {
         let mut head = [0; 12];
         match from.read_exact(&mut head) {
@@ -165,10 +166,11 @@ impl<R: Read> ArchiveReader<R> {
         Ok(Self { from, rows: 0, sums: Sums::default(), is_over: false })
     }
 
-    /// The next row; `None` once the end was read and matches the rows.
+    /// Returns the next row, or `None` once the trailer has been read and verified.
     ///
     /// # Errors
-    /// [`ArchiveError`], naming the row.
+    /// Returns [`ArchiveError`] if the archive is unreadable, truncated or damaged. In the last two
+    /// cases, the error identifies the row.
     pub fn next_row(&mut self) -> Result<Option<ArchiveRow>, ArchiveError> {
         if self.is_over {
             return Ok(None);

@@ -23,31 +23,31 @@ use thiserror::Error;
 use tokio::runtime::{Builder, Handle};
 use tokio::task::JoinSet;
 
-/// An answer of the cluster.
+/// A response from the cluster.
 #[derive(Clone, Debug, PartialEq)]
 pub struct Answer {
     /// The result of the operation.
     pub outcome: Outcome,
-    /// The log slot at which the operation was served. An eventual read that gets this slot as
-    /// `at_least` sees no older state.
+    /// The log slot at which the operation was served. Passing it as `at_least` guarantees that an
+    /// eventual read does not observe an older state.
     pub served_at: Slot,
 }
 
-/// Why a request has no answer.
+/// The reason why a request failed.
 #[derive(Clone, Copy, Debug, Error, PartialEq, Eq)]
 pub enum RequestError {
-    /// No answer in time. A write may have taken effect, or may still do so.
+    /// The request timed out. A write may have been applied, or may still be applied later.
     #[error(
         "no answer in time: a write may or may not have been applied; read the key to find out"
     )]
     Unknown,
-    /// The request was refused. It has not taken effect and never will.
+    /// The request was rejected. It has not taken effect and never will.
     #[error("{}", refusal_text(*.0))]
     Refused(Refusal),
-    /// The client has reached its bounds on outstanding requests. Nothing was sent.
+    /// The client has reached its limit on requests in flight. Nothing was sent.
     #[error("too many requests are outstanding: try again when some have completed")]
     Overloaded,
-    /// The client's thread or task has ended. Nothing was sent.
+    /// The client's thread or task has terminated. Nothing was sent.
     #[error("the client is closed")]
     Closed,
 }
@@ -55,18 +55,18 @@ pub enum RequestError {
 /// The options of an [`AsyncClient`].
 #[derive(Clone, Debug)]
 pub struct ClientOptions {
-    /// Number of client machines. Each has a socket, and a thread of its own unless runtimes are
-    /// given.
+    /// The number of drivers. Each driver runs one client state machine with its own socket, on its
+    /// own thread unless runtimes are supplied.
     pub drivers: usize,
-    /// Number of sessions of all machines together. Each takes up to `limits.session_window` (of
-    /// the cluster file) requests at a time.
+    /// The total number of sessions across all drivers. Each session has up to
+    /// `limits.session_window` (a setting of the cluster file) requests in flight.
     pub sessions: usize,
-    /// Time after which a request ends, answered or not.
+    /// The timeout of a request.
     pub deadline: Duration,
-    /// Maximum number of outstanding requests. The windows of the sessions may allow fewer.
+    /// The maximum number of requests in flight. The session windows may impose a lower limit.
     pub max_outstanding: usize,
-    /// Maximum bytes of keys and values in outstanding requests. A larger request is accepted if it
-    /// is the only one.
+    /// The maximum total size of the keys and values in flight, in bytes. A larger request is
+    /// accepted if no other request is in flight.
     pub max_outstanding_bytes: usize,
 }
 
@@ -82,23 +82,23 @@ impl Default for ClientOptions {
     }
 }
 
-/// Statistics of an [`AsyncClient`], and of the nodes as it sees them.
+/// Statistics of an [`AsyncClient`], including its view of the nodes.
 #[derive(Clone, Debug, Default, PartialEq, Eq)]
 pub struct AsyncClientStats {
-    /// Counters, summed over all machines.
+    /// The counters, summed over all drivers.
     pub total: ClientStats,
-    /// Requests that have not ended.
+    /// The number of requests in flight.
     pub outstanding: usize,
-    /// The load of each member: requests summed over all machines, and otherwise the worst value
-    /// that any machine sees.
+    /// The load on each member. Request counts are summed over all drivers; the other fields hold
+    /// the worst value that any driver observes.
     pub nodes: Vec<NodeLoad>,
 }
 
-/// A client of a cluster for async programs. Clones share its machines. It works within any
-/// runtime.
+/// An asynchronous client with read modes, statistics and a configurable number of drivers.
 ///
-/// After the last clone is dropped, writes that are still outstanding finish in the background,
-/// within the deadline.
+/// The client works with any async runtime, and clones share its drivers. After the last clone is
+/// dropped, writes that are still in flight continue in the background until they complete or time
+/// out.
 #[derive(Clone, Debug)]
 pub struct AsyncClient {
     machines: Arc<Machines>,
@@ -110,10 +110,11 @@ impl AsyncClient {
         &self.machines.all[0].0
     }
 
-    /// A client of `cluster`. Nothing is sent yet.
+    /// Creates a client of `cluster` without contacting the nodes.
     ///
     /// # Errors
-    /// [`DriverError`] if the system provides no socket or thread, or the cluster file is invalid.
+    /// Returns [`DriverError`] if a socket or thread cannot be created, or if the cluster
+    /// configuration is invalid.
     pub fn connect(
         cluster: &Arc<ClusterConfig>,
         options: ClientOptions,
@@ -132,12 +133,14 @@ impl AsyncClient {
         Ok(Self { machines: Arc::new(machines) })
     }
 
-    /// A client with a machine in each of `runtimes`, instead of threads of its own. Callers on the
-    /// thread of a `current_thread` runtime are served there, so that no other thread must be
-    /// woken. The runtimes must have I/O enabled. [`ClientOptions::drivers`] is ignored.
+    /// Creates a client that runs one driver on each of `runtimes` instead of on its own threads.
+    ///
+    /// A caller on the thread of a `current_thread` runtime is served by the driver on that thread,
+    /// which avoids waking another thread. The runtimes must have I/O enabled.
+    /// [`ClientOptions::drivers`] is ignored.
     ///
     /// # Errors
-    /// As [`Self::connect`].
+    /// Fails in the same cases as [`Self::connect`].
     pub fn connect_within(
         cluster: &Arc<ClusterConfig>,
         options: &ClientOptions,
@@ -153,28 +156,30 @@ impl AsyncClient {
         Ok(Self { machines: Arc::new(machines) })
     }
 
-    /// Runs one operation to its end. Reads are linearizable.
+    /// Runs one operation to completion. Reads are linearizable.
     ///
-    /// Dropping the future ends the wait. An operation that was not sent yet is cancelled. A write
-    /// that was sent continues.
+    /// Dropping the future cancels an operation that has not been sent yet. A write that has
+    /// already been sent continues in the background.
     ///
     /// # Errors
-    /// [`RequestError`].
+    /// Returns [`RequestError`] if the request is rejected or times out.
     ///
     /// # Panics
-    /// On [`Op::OpenSession`]: the client opens its sessions itself.
+    /// Panics if `op` is [`Op::OpenSession`], because the client manages its own sessions.
     pub async fn run(&self, op: Op) -> Result<Answer, RequestError> {
         self.read(op, ReadMode::Linearizable, Slot::ZERO).await
     }
 
-    /// Runs a read with the consistency `mode`. An eventual read is answered by any node that has
-    /// applied the slot `at_least`; other modes see the latest state anyway.
+    /// Runs a read with the consistency level `mode`.
+    ///
+    /// An eventual read is served by any node that has applied the slot `at_least`. The other modes
+    /// always observe the latest state.
     ///
     /// # Errors
-    /// [`RequestError`].
+    /// Returns [`RequestError`] if the request is rejected or times out.
     ///
     /// # Panics
-    /// As [`Self::run`].
+    /// Panics in the same case as [`Self::run`].
     pub async fn read(
         &self,
         op: Op,
@@ -194,15 +199,16 @@ impl AsyncClient {
         inbox.call(op, mode, at_least, key + value).await
     }
 
-    /// Runs a linearizable read over all machines at once. Returns the first answer, or the last
-    /// error if no machine gets one. This is for health checks: the nodes may have no place for the
-    /// socket of one machine while they serve the others.
+    /// Runs a linearizable read on all drivers concurrently and returns the first response.
+    ///
+    /// This is intended for health checks: the nodes may have no capacity for the socket of one
+    /// driver while they still serve the others.
     ///
     /// # Errors
-    /// [`RequestError`].
+    /// Returns the last [`RequestError`] if the read fails on every driver.
     ///
     /// # Panics
-    /// Outside a runtime of Tokio.
+    /// Panics if called outside a Tokio runtime.
     pub async fn probe(&self, op: &Op) -> Result<Answer, RequestError> {
         let (key, value) = lengths(op);
         let mut calls = JoinSet::new();
@@ -221,18 +227,18 @@ impl AsyncClient {
         answer
     }
 
-    /// The value of `key` with its version; `None` if the key does not exist.
+    /// Returns the version and value of `key`, or `None` if the key does not exist.
     ///
     /// # Errors
-    /// [`RequestError`].
+    /// Returns [`RequestError`] if the request is rejected or times out.
     pub async fn get(&self, key: impl Into<Bytes>) -> Result<Option<(u64, Bytes)>, RequestError> {
         Ok(found(self.run(Op::Get { key: key.into() }).await?.outcome)?)
     }
 
-    /// Writes `key`. Returns the version written.
+    /// Stores `value` under `key` and returns the new version.
     ///
     /// # Errors
-    /// [`RequestError`].
+    /// Returns [`RequestError`] if the request is rejected or times out.
     pub async fn put(
         &self,
         key: impl Into<Bytes>,
@@ -242,19 +248,21 @@ impl AsyncClient {
         Ok(written(&self.run(op).await?.outcome)?)
     }
 
-    /// Removes `key`. Returns the version of the delete, or `None` if the key did not exist.
+    /// Deletes `key` and returns the version of the deletion, or `None` if the key did not exist.
     ///
     /// # Errors
-    /// [`RequestError`].
+    /// Returns [`RequestError`] if the request is rejected or times out.
     pub async fn delete(&self, key: impl Into<Bytes>) -> Result<Option<u64>, RequestError> {
         Ok(removed(&self.run(Op::Delete { key: key.into() }).await?.outcome)?)
     }
 
-    /// Writes `key` if its version is `expected` (0: absent). Returns `Ok(Err(current))` if the key
-    /// has another version.
+    /// Stores `value` under `key` if the current version is `expected`, where 0 means that the key
+    /// does not exist.
+    ///
+    /// Returns `Ok(Ok(new_version))` on success and `Ok(Err(current_version))` on a mismatch.
     ///
     /// # Errors
-    /// [`RequestError`].
+    /// Returns [`RequestError`] if the request is rejected or times out.
     pub async fn compare_and_set(
         &self,
         key: impl Into<Bytes>,
@@ -265,11 +273,12 @@ impl AsyncClient {
         Ok(swapped(&self.run(op).await?.outcome)?)
     }
 
-    /// Up to `limit` rows from `start` on, in ascending order of their keys. Large rows shorten a
-    /// page, so that only an empty page is the last.
+    /// Returns up to `limit` rows in ascending key order, starting at `start` (inclusive).
+    ///
+    /// A page of large rows may be shorter than `limit`, so only an empty page marks the end.
     ///
     /// # Errors
-    /// [`RequestError`].
+    /// Returns [`RequestError`] if the request is rejected or times out.
     pub async fn scan(
         &self,
         start: impl Into<Bytes>,
@@ -278,29 +287,31 @@ impl AsyncClient {
         Ok(rows(self.run(Op::Scan { start: start.into(), limit }).await?.outcome)?)
     }
 
-    /// Sets the nodes that may answer the strong reads that follow, for all clones of this client.
+    /// Selects which nodes may serve subsequent strongly consistent reads, for all clones of this
+    /// client.
     pub fn set_read_from(&self, from: ReadFrom) {
         self.machines.all.iter().for_each(|(inbox, _)| inbox.set(move |m| m.set_read_from(from)));
     }
 
-    /// Sets the nodes that may take the puts that follow, for all clones of this client.
+    /// Selects which nodes may accept subsequent writes, for all clones of this client.
     pub fn set_write_to(&self, to: WriteTo) {
         self.machines.all.iter().for_each(|(inbox, _)| inbox.set(move |m| m.set_write_to(to)));
     }
 
-    /// The limits of the cluster, such as the longest key and the longest value.
+    /// Returns the limits of the cluster, such as the maximum key and value sizes.
     #[must_use]
     pub fn limits(&self) -> &Limits {
         &self.machines.limits
     }
 
-    /// The shortest time that a new cluster takes to elect its first leader.
+    /// Returns the election timeout, which is the minimum time that a new cluster needs to elect
+    /// its first leader.
     #[must_use]
     pub fn election_timeout(&self) -> Duration {
         self.machines.election_timeout
     }
 
-    /// Statistics of the client, and of the nodes as it sees them.
+    /// Returns the statistics of the client, including its view of the nodes.
     #[must_use]
     pub fn stats(&self) -> AsyncClientStats {
         let mut stats = AsyncClientStats::default();

@@ -20,14 +20,14 @@ use std::net::SocketAddr;
 use std::sync::Arc;
 use thiserror::Error;
 
-/// Why an operation failed.
+/// The reason why an operation failed.
 #[derive(Debug, Error)]
 #[expect(missing_docs, reason = "the names of the fields say what they are")]
 pub enum ClientError {
-    /// The client cannot work at all.
+    /// The client could not start or continue running.
     #[error(transparent)]
     Driver(#[from] DriverError),
-    /// The operation was not accepted.
+    /// The client did not accept the operation.
     #[error(transparent)]
     Submit(#[from] SubmitError),
     /// A key or value exceeds the limits of the cluster. Nothing was sent.
@@ -36,43 +36,43 @@ pub enum ClientError {
          cluster file)"
     )]
     Bound { what: &'static str, bytes: usize, max: usize },
-    /// Datagrams are sealed, and no node with the same keys has answered.
+    /// Encryption is enabled, and no node with matching keys responded to the handshake.
     #[error(
         "no node of {nodes} answered the handshake within {seconds} s: check that the key file \
          matches the cluster's and that the nodes are running. A node logs which clients use \
          another key"
     )]
     NoHandshake { nodes: String, seconds: f64 },
-    /// A read got no answer.
+    /// A read timed out.
     #[error(
         "no answer from {nodes} within {seconds} s; check that a majority of the cluster's nodes \
          are running, and that key_file is set if they have one"
     )]
     NoAnswer { nodes: String, seconds: f64 },
-    /// A write got no answer.
+    /// A write timed out, so its outcome is unknown.
     #[error(
         "no answer from {nodes} within {seconds} s: it is not known whether the write was done; read \
          the key to find out"
     )]
     Unknown { nodes: String, seconds: f64 },
-    /// A change by an operator got no answer.
+    /// An administrative change timed out, so its outcome is unknown.
     #[error(
         "no answer from {nodes} within {seconds} s: it is not known whether it was done; see \
          'distkv status'"
     )]
     UnknownChange { nodes: String, seconds: f64 },
-    /// The cluster refused the operation.
+    /// The cluster rejected the operation.
     #[error("{}", refusal_text(*.0))]
     Refused(Refusal),
-    /// One node does not answer.
+    /// A request to a specific node timed out.
     #[error(
         "{node} does not answer within {seconds} s: check that it is running ('distkv status')"
     )]
     Silent { node: NodeId, seconds: f64 },
-    /// A node refused a command.
+    /// A node rejected a control command.
     #[error("{0}")]
     Control(String),
-    /// The answer does not belong to the operation.
+    /// The response does not match the operation.
     #[error("unexpected response from the cluster: check that its nodes run this version")]
     WrongAnswer,
 }
@@ -125,7 +125,7 @@ pub(super) fn refusal_text(refusal: Refusal) -> &'static str {
     }
 }
 
-/// A client with one session, which waits for each answer.
+/// A blocking client with a single session, which can also query individual nodes.
 #[derive(Debug)]
 pub struct Client {
     inner: AsyncClient,
@@ -140,11 +140,15 @@ pub struct Client {
     reason = "whatever is no answer to what was asked is the same error"
 )]
 impl Client {
-    /// A client of `cluster` whose operations end after `timeout`. Queries for a node's status end
-    /// after two seconds if that is less, or later in a far cluster. Nothing is sent yet.
+    /// Creates a client of `cluster` whose operations time out after `timeout`, without contacting
+    /// the nodes.
+    ///
+    /// Status queries time out after 2 seconds, or later if the cluster has a long election
+    /// timeout, but never later than `timeout`.
     ///
     /// # Errors
-    /// [`ClientError::Driver`] if no socket can be opened, or the cluster file is invalid.
+    /// Returns [`ClientError::Driver`] if a socket cannot be opened or the cluster configuration is
+    /// invalid.
     pub fn new(cluster: &Arc<ClusterConfig>, timeout: Duration) -> Result<Self, ClientError> {
         let options = ClientOptions { sessions: 1, deadline: timeout, ..ClientOptions::default() };
         let (inner, read_mode) = (AsyncClient::connect(cluster, options)?, ReadMode::default());
@@ -159,44 +163,46 @@ impl Client {
         self.cluster.timing.election()
     }
 
-    /// Sets the timeout of queries for a node's status.
+    /// Sets the timeout of status queries.
     #[must_use]
     pub const fn with_status_timeout(mut self, status_timeout: Duration) -> Self {
         self.status_timeout = status_timeout;
         self
     }
 
-    /// The value of `key` with its version; `None` if the key does not exist.
+    /// Returns the version and value of `key`, or `None` if the key does not exist.
     ///
     /// # Errors
-    /// [`ClientError`].
+    /// Returns [`ClientError`] if the request is rejected or times out.
     pub fn get(&mut self, key: &[u8]) -> Result<Option<(u64, Bytes)>, ClientError> {
         Ok(found(self.call(Op::Get { key: Bytes::copy_from_slice(key) }, Effect::None)?)?)
     }
 
-    /// Writes `key`. Returns the version written.
+    /// Stores `value` under `key` and returns the new version.
     ///
     /// # Errors
-    /// [`ClientError`].
+    /// Returns [`ClientError`] if the request is rejected or times out.
     pub fn put(&mut self, key: &[u8], value: Bytes) -> Result<u64, ClientError> {
         let op = Op::Put { key: Bytes::copy_from_slice(key), value };
         Ok(written(&self.call(op, Effect::Write)?)?)
     }
 
-    /// Removes `key`. Returns the version of the delete, or `None` if the key did not exist.
+    /// Deletes `key` and returns the version of the deletion, or `None` if the key did not exist.
     ///
     /// # Errors
-    /// [`ClientError`].
+    /// Returns [`ClientError`] if the request is rejected or times out.
     pub fn delete(&mut self, key: &[u8]) -> Result<Option<u64>, ClientError> {
         let op = Op::Delete { key: Bytes::copy_from_slice(key) };
         Ok(removed(&self.call(op, Effect::Write)?)?)
     }
 
-    /// Writes `key` if its version is `expected` (0: absent). Returns `Ok(Err(current))` if the key
-    /// has another version.
+    /// Stores `value` under `key` if the current version is `expected`, where 0 means that the key
+    /// does not exist.
+    ///
+    /// Returns `Ok(Ok(new_version))` on success and `Ok(Err(current_version))` on a mismatch.
     ///
     /// # Errors
-    /// [`ClientError`].
+    /// Returns [`ClientError`] if the request is rejected or times out.
     pub fn compare_and_set(
         &mut self,
         key: &[u8],
@@ -207,20 +213,21 @@ impl Client {
         Ok(swapped(&self.call(op, Effect::Write)?)?)
     }
 
-    /// Up to `limit` rows from `start` on, in ascending order of their keys.
+    /// Returns up to `limit` rows in ascending key order, starting at `start` (inclusive).
     ///
     /// # Errors
-    /// [`ClientError`].
+    /// Returns [`ClientError`] if the request is rejected or times out.
     pub fn scan(&mut self, start: &[u8], limit: u32) -> Result<Vec<Row>, ClientError> {
         let op = Op::Scan { start: Bytes::copy_from_slice(start), limit };
         Ok(rows(self.call(op, Effect::None)?)?)
     }
 
-    /// The next page of a long scan, with up to `limit` rows. Moves `from` behind the page. Large
-    /// rows shorten a page, so that only an empty page is the last.
+    /// Returns the next page of a scan, with up to `limit` rows, and advances `from` past it.
+    ///
+    /// A page of large rows may be shorter than `limit`, so only an empty page marks the end.
     ///
     /// # Errors
-    /// [`ClientError`].
+    /// Returns [`ClientError`] if the request is rejected or times out.
     pub fn next_page(&mut self, from: &mut Vec<u8>, limit: u32) -> Result<Vec<Row>, ClientError> {
         let rows = self.scan(from, limit)?;
         if let Some(last) = rows.last() {
@@ -229,11 +236,11 @@ impl Client {
         Ok(rows)
     }
 
-    /// The status of every node, those of the cluster file first; `None` for members that do not
-    /// answer.
+    /// Returns the status of every node, starting with the nodes in the cluster file. The status is
+    /// `None` for a member that does not respond.
     ///
     /// # Errors
-    /// [`ClientError`] when the client itself fails.
+    /// Returns [`ClientError`] if the client itself fails.
     pub fn statuses(&mut self) -> Result<Vec<(NodeId, Option<NodeStatus>)>, ClientError> {
         let mut statuses: Vec<(NodeId, Option<NodeStatus>)> = Vec::new();
         let mut tried = BTreeSet::new();
@@ -269,11 +276,12 @@ impl Client {
         Ok(statuses)
     }
 
-    /// The status of one node that the cluster file or an answer has named; `None` if the node does
-    /// not answer.
+    /// Returns the status of `node`, or `None` if it does not respond.
+    ///
+    /// The node must be known from the cluster file or from an earlier response.
     ///
     /// # Errors
-    /// [`ClientError`] when the client itself fails, or knows no such node.
+    /// Returns [`ClientError`] if the client itself fails or the node is unknown.
     pub fn status(&mut self, node: NodeId) -> Result<Option<NodeStatus>, ClientError> {
         let address = |client: &Self| {
             let mut known = client.known_nodes().ok()?.into_iter();
@@ -307,26 +315,26 @@ impl Client {
         Ok(nodes.iter().zip(asked).map(status).collect())
     }
 
-    /// Sets the consistency of the reads that follow.
+    /// Sets the consistency level of subsequent reads.
     pub fn set_read_mode(&mut self, mode: ReadMode) {
         self.read_mode = mode;
     }
 
-    /// Sets the nodes that may answer the strong reads that follow.
+    /// Selects which nodes may serve subsequent strongly consistent reads.
     pub fn set_read_from(&mut self, from: ReadFrom) {
         self.inner.set_read_from(from);
     }
 
-    /// Sets the nodes that may take the puts that follow.
+    /// Selects which nodes may accept subsequent writes.
     pub fn set_write_to(&mut self, to: WriteTo) {
         self.inner.set_write_to(to);
     }
 
-    /// Asks the leader for a change of the cluster. Returns the slot at which the change took
-    /// effect, or 0 if it is still under way.
+    /// Sends an administrative request to the leader. Returns the slot at which the change took
+    /// effect, or 0 if it is still in progress.
     ///
     /// # Errors
-    /// [`ClientError`].
+    /// Returns [`ClientError`] if the request is rejected or times out.
     pub fn admin(&mut self, admin: Admin) -> Result<u64, ClientError> {
         self.change(Op::Admin(admin))
     }
@@ -345,11 +353,12 @@ impl Client {
         }
     }
 
-    /// Changes the emulated network of `node` at run time. Returns the state of its links
-    /// afterwards.
+    /// Changes the emulated network of `node` at run time and returns the resulting state of its
+    /// links.
     ///
     /// # Errors
-    /// [`ClientError::Control`] if the node refuses, [`ClientError::Silent`] if it does not answer.
+    /// Returns [`ClientError::Control`] if the node rejects the command, and
+    /// [`ClientError::Silent`] if it does not respond.
     pub fn change_netem(
         &mut self,
         node: NodeId,
@@ -387,7 +396,7 @@ impl Client {
         }
     }
 
-    /// True if datagrams are sealed and no node has answered a handshake.
+    /// Returns true if encryption is enabled and no node has responded to a handshake.
     #[must_use]
     pub fn is_shut_out(&self) -> bool {
         let seal = self.visit(|machine, _| machine.transport_stats().seal);

@@ -30,24 +30,24 @@ const ATTEMPTS: u32 = 5;
 /// The progress of an export or import.
 #[derive(Clone, Copy, Debug, Default, PartialEq, Eq)]
 pub struct Carried {
-    /// Rows exported or imported.
+    /// The number of rows exported or imported.
     pub rows: u64,
-    /// Bytes of their keys and values.
+    /// The total size of the keys and values of these rows, in bytes.
     pub bytes: u64,
-    /// Rows not imported because their keys exist.
+    /// The number of rows that were not imported because their keys already exist.
     pub skipped: u64,
 }
 
-/// Why an export or import failed.
+/// The reason why an export or import failed.
 #[derive(Debug, Error)]
 #[expect(missing_docs, reason = "the names of the fields say what they are")]
 pub enum CarryError {
-    /// The cluster does not answer, or refuses an operation.
+    /// The cluster did not respond, or rejected an operation.
     #[error("after {rows} rows, at key '{key}': {source}")]
     Cluster {
         rows: u64,
         key: String,
-        /// The reason and the remedy.
+        /// The underlying client error.
         source: ClientError,
     },
     /// The client failed.
@@ -56,7 +56,7 @@ pub enum CarryError {
     /// The archive is damaged, or cannot be read or written.
     #[error(transparent)]
     Archive(#[from] ArchiveError),
-    /// The archive turned out to be damaged after some of its rows were written.
+    /// The archive was found to be damaged after some of its rows had been imported.
     #[error("{source}; {rows} rows before that were written")]
     Late { rows: u64, source: ArchiveError },
     /// A row exceeds the limits of this cluster.
@@ -65,16 +65,16 @@ pub enum CarryError {
          (limits.{what}_bytes of its cluster file); {written} rows were written"
     )]
     Bound {
-        /// Counted from 1.
+        /// The number of the row, starting at 1.
         row: u64,
         key: String,
         what: &'static str,
         bytes: usize,
         max: usize,
-        /// Rows written before the error; 0 in errors of [`verify`].
+        /// The number of rows written before the error. Always 0 for [`verify`].
         written: u64,
     },
-    /// The caller's `progress` returned false.
+    /// The `progress` callback returned false.
     #[error("stopped on request after {rows} rows")]
     Stopped { rows: u64 },
 }
@@ -102,11 +102,13 @@ impl From<io::Error> for CarryError {
     }
 }
 
-/// Writes every row of the cluster to an archive. `progress` gets the totals after each page; the
-/// export stops if it returns false.
+/// Exports every row of the cluster to an archive.
+///
+/// `progress` is called with the totals after each page, and stops the export by returning false.
 ///
 /// # Errors
-/// [`CarryError`].
+/// Returns [`CarryError`] if reading the cluster or writing the archive fails, or if the export is
+/// stopped.
 pub fn export<W: Write>(
     client: &mut Client,
     to: W,
@@ -166,10 +168,12 @@ impl<'a, W: Write> Export<'a, W> {
     }
 }
 
-/// Reads a whole archive and checks its rows against the limits of `cluster`. Returns the totals.
+/// Reads an entire archive, checks its rows against the limits of `cluster`, and returns the
+/// totals.
 ///
 /// # Errors
-/// [`CarryError::Archive`] and [`CarryError::Bound`].
+/// Returns [`CarryError::Archive`] if the archive is unreadable or damaged, and
+/// [`CarryError::Bound`] if a row exceeds the limits.
 pub fn verify(cluster: &ClusterConfig, from: impl Read) -> Result<Carried, CarryError> {
     let mut archive = ArchiveReader::new(from)?;
     let mut sum = Carried::default();
@@ -196,12 +200,15 @@ fn next_row<R: Read>(
     }
 }
 
-/// Writes every row of an archive into the cluster, or with `is_absent_only` only the rows whose
-/// keys do not exist. `progress` regularly gets the totals; the import stops if it returns false.
-/// The archive is read only once. If it can be read twice, call [`verify`] first.
+/// Imports the rows of an archive into the cluster.
+///
+/// If `is_absent_only` is true, existing keys are skipped. `progress` is called periodically with
+/// the totals, and stops the import by returning false. The archive is read in a single pass, so
+/// call [`verify`] first if the input can be read twice.
 ///
 /// # Errors
-/// [`CarryError`]. Rows before the error may be written; repeating the import does no harm.
+/// Returns [`CarryError`] if the import fails or is stopped. Earlier rows may already have been
+/// written, and it is safe to repeat the import.
 pub fn import(
     cluster: &Arc<ClusterConfig>,
     timeout: Duration,

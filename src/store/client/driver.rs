@@ -20,24 +20,24 @@ use std::time::{Duration, Instant};
 use thiserror::Error;
 use tokio::runtime::{Builder, Handle, Runtime};
 
-/// Why a client cannot start or continue.
+/// The reason why a client could not start or continue running.
 #[derive(Debug, Error)]
 pub enum DriverError {
-    /// A table of the cluster file is wrong.
+    /// A table in the cluster file is invalid.
     #[error(transparent)]
     Table(#[from] TableError),
-    /// The keys cannot be used.
+    /// The encryption keys are missing or unusable.
     #[error("client: {0}")]
     Keys(#[from] KeyFileError),
-    /// The socket cannot be opened.
+    /// The socket could not be opened.
     #[error("client: {0}")]
     Socket(#[from] SocketError),
-    /// The runtime or the timer fails.
+    /// The runtime or the timer failed.
     #[error("client: {0}")]
     System(#[from] std::io::Error),
 }
 
-/// Drives one [`ClientMachine`], with all of its sessions, on the caller's thread.
+/// A driver that runs one [`ClientMachine`] and all of its sessions on the caller's thread.
 #[derive(Debug)]
 pub struct ClientDriver {
     // Dropped before the runtime: its drop tells the nodes that the client leaves.
@@ -59,10 +59,12 @@ pub(super) struct ClientIo {
 }
 
 impl ClientDriver {
-    /// A driver with `sessions` sessions, whose operations end after `operation_timeout`.
+    /// Creates a driver with `sessions` sessions, whose operations time out after
+    /// `operation_timeout`.
     ///
     /// # Errors
-    /// [`DriverError`] if no socket can be opened, or the cluster file is invalid.
+    /// Returns [`DriverError`] if a socket cannot be opened or the cluster configuration is
+    /// invalid.
     pub fn new(
         cluster: &Arc<ClusterConfig>,
         sessions: usize,
@@ -71,11 +73,12 @@ impl ClientDriver {
         Self::with(cluster, sessions, |config| end_after(config, operation_timeout))
     }
 
-    /// A driver with `sessions` sessions. `change` adjusts the default configuration, for example
-    /// its timeouts.
+    /// Creates a driver with `sessions` sessions, and calls `change` to adjust the default
+    /// configuration, such as its timeouts.
     ///
     /// # Errors
-    /// [`DriverError`] if no socket can be opened, or the cluster file is invalid.
+    /// Returns [`DriverError`] if a socket cannot be opened or the cluster configuration is
+    /// invalid.
     pub fn with(
         cluster: &Arc<ClusterConfig>,
         sessions: usize,
@@ -89,41 +92,41 @@ impl ClientDriver {
         Ok(Self { io, runtime: OwnRuntime(Some(runtime)) })
     }
 
-    /// Sets the consistency of the reads that follow.
+    /// Sets the consistency level of subsequent reads.
     pub fn set_read_mode(&mut self, mode: ReadMode) {
         self.io.machine.set_read_mode(mode);
     }
 
-    /// Sets the nodes that may answer the strong reads that follow.
+    /// Selects which nodes may serve subsequent strongly consistent reads.
     pub fn set_read_from(&mut self, from: ReadFrom) {
         self.io.machine.set_read_from(from);
     }
 
-    /// Sets the nodes that may take the puts that follow.
+    /// Selects which nodes may accept subsequent writes.
     pub fn set_write_to(&mut self, to: WriteTo) {
         self.io.machine.set_write_to(to);
     }
 
-    /// Puts the client on the other side of a partition from `nodes`: from now on it sends them
-    /// nothing and ignores their datagrams. An empty list ends the partition.
+    /// Emulates a network partition between the client and `nodes` by dropping all datagrams to and
+    /// from them. An empty list heals the partition.
     pub fn set_cut(&mut self, nodes: &[NodeId]) {
         let known = self.io.machine.known_nodes().iter();
         let cut = known.filter(|member| nodes.contains(&member.id)).map(|member| member.address);
         self.io.cut = cut.collect();
     }
 
-    /// Starts an operation; it is sent by the next [`Self::wait`].
+    /// Submits an operation, which the next call to [`Self::wait`] sends.
     ///
     /// # Errors
-    /// [`SubmitError`] if the window of the session is full.
+    /// Returns [`SubmitError`] if the session window is full.
     pub fn submit(&mut self, session_index: usize, op: Op) -> Result<Token, SubmitError> {
         self.io.machine.submit(self.io.clock.now(), session_index, op)
     }
 
-    /// Asks one node for its status. The operation ends after `timeout`.
+    /// Submits a status query for `node` that times out after `timeout`.
     ///
     /// # Errors
-    /// [`SubmitError`] if the window of the session is full, or there is no such node.
+    /// Returns [`SubmitError`] if the session window is full or the node is unknown.
     pub fn submit_status(
         &mut self,
         session_index: usize,
@@ -133,10 +136,10 @@ impl ClientDriver {
         self.io.machine.submit_status(self.io.clock.now(), session_index, node, timeout)
     }
 
-    /// Sends a command to the driver of one node.
+    /// Submits a control command for the driver of `node`.
     ///
     /// # Errors
-    /// [`SubmitError`] if the window of the session is full, or there is no such node.
+    /// Returns [`SubmitError`] if the session window is full or the node is unknown.
     pub fn submit_control(
         &mut self,
         session_index: usize,
@@ -146,11 +149,11 @@ impl ClientDriver {
         self.io.machine.submit_control(self.io.clock.now(), session_index, node, command)
     }
 
-    /// Sends and receives until at least one operation has ended, or until `deadline`. Passes each
-    /// completion to `handle`.
+    /// Performs I/O until at least one operation completes or `deadline` passes, and calls `handle`
+    /// for each completion.
     ///
     /// # Errors
-    /// [`DriverError::System`] when the runtime fails.
+    /// Returns [`DriverError::System`] if the runtime fails.
     pub fn wait(
         &mut self,
         deadline: Instant,
@@ -181,7 +184,7 @@ impl ClientDriver {
         Ok(waited?)
     }
 
-    /// Read access to the client machine.
+    /// Returns the client state machine.
     #[must_use]
     pub const fn machine(&self) -> &ClientMachine {
         &self.io.machine

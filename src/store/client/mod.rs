@@ -1,12 +1,12 @@
-//! The parts of the client library: the core's client machine on a real socket. Most programs need
-//! only [`crate::Client`] or [`crate::AsyncClient`].
+//! Lower-level clients, which run the core's client state machine on a real socket. Most
+//! applications need only [`crate::Client`] or [`crate::AsyncClient`].
 //!
-//! This [`AsyncClient`] also has read modes, statistics, and several machines for high loads.
-//! [`ClientDriver`] runs any number of sessions on one thread, and [`Client`] is an async client with
-//! one session that blocks, and that can also ask single nodes.
+//! - [`AsyncClient`] adds read modes, statistics and multiple drivers for high loads.
+//! - [`Client`] is a blocking client with one session, and can also query individual nodes.
+//! - [`ClientDriver`] runs any number of sessions on the caller's thread.
+//! - [`export`] and [`import`] copy all rows between a cluster and an archive.
 //!
-//! [`export`] and [`import`] carry all rows out of a cluster and into one. Retries, sessions and the
-//! search for the leader are in [`distkv_core::client`].
+//! Retries, sessions and leader discovery are implemented in [`distkv_core::client`].
 
 mod answers;
 mod archive;

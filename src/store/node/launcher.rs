@@ -1,8 +1,8 @@
-//! Clusters of node processes on this machine: starting, killing, restarting and stopping them.
+//! Starts, kills, restarts and stops a cluster of node processes on the local machine.
 //!
-//! Each node runs the `distkv` executable. It ends with the launcher, however the launcher ends:
-//! the kernel ensures this. The output of a node goes to `DIR/node-I.log`, whose last lines appear
-//! in errors.
+//! Each node runs the `distkv` binary. The kernel terminates the nodes when the launcher exits,
+//! even if it crashes. The output of node I is written to `DIR/node-I.log`, and errors quote the
+//! last lines of that file.
 
 use super::keys::{KeyFileError, key_path, read_key_file, write_key_file};
 use super::process;
@@ -27,7 +27,7 @@ use std::sync::Arc;
 use std::time::{Duration, Instant};
 use thiserror::Error;
 
-/// Why a cluster could not be started or controlled.
+/// The reason why a cluster could not be started or controlled.
 #[derive(Debug, Error)]
 #[expect(missing_docs, reason = "the messages describe the variants and their fields")]
 pub enum LaunchError {
@@ -45,7 +45,7 @@ pub enum LaunchError {
     Keys(#[from] KeyFileError),
     #[error("{node}: cannot start {executable}: {source}")]
     Spawn { node: NodeId, executable: String, source: io::Error },
-    /// A node on a thread of this process could not start.
+    /// An in-process node could not start.
     #[error(transparent)]
     Node(#[from] super::NodeError),
     #[error("{node} has exited ({status}); the end of {log}:\n{tail}")]
@@ -58,22 +58,23 @@ pub enum LaunchError {
     NoReport { node: NodeId, seconds: f64 },
     #[error(transparent)]
     Report(#[from] ReportError),
-    /// The client that asks for the leader failed.
+    /// The client that queries the nodes for their leader failed.
     #[error(transparent)]
     Client(#[from] ClientError),
     #[error("host {host}: {reason}")]
     Host {
         host: String,
         reason: String,
-        /// The node that has ended, if that is the reason.
+        /// The node that exited, if an exit caused the error.
         ended: Option<NodeId>,
     },
 }
 
-/// `count` members on loopback, at consecutive ports from `base_port` on, or at any free ports.
+/// Returns `count` members with loopback addresses. Their ports are consecutive from `base_port`,
+/// or arbitrary free ports if it is `None`.
 ///
 /// # Errors
-/// [`LaunchError::PortInUse`] or [`LaunchError::NoPort`].
+/// Returns [`LaunchError::PortInUse`] or [`LaunchError::NoPort`] if a port is unavailable.
 pub fn loopback_members(count: u8, base_port: Option<u16>) -> Result<Vec<Member>, LaunchError> {
     // All sockets stay open until the end, so that the system gives no port twice.
     let mut held = Vec::new();
@@ -96,7 +97,7 @@ pub fn loopback_members(count: u8, base_port: Option<u16>) -> Result<Vec<Member>
     Ok(members)
 }
 
-/// The error for nodes whose ports, counted from `first`, would pass the highest one.
+/// Returns the error for a range of node ports that starts at `first` and would exceed 65535.
 #[must_use]
 pub fn ports_end(first: u16) -> LaunchError {
     let why =
@@ -104,11 +105,11 @@ pub fn ports_end(first: u16) -> LaunchError {
     LaunchError::NoPort(io::Error::other(why))
 }
 
-/// Reserves a port of `address` below those that the system gives to clients. A client could
-/// otherwise take the port of a node while that is down.
+/// Reserves a port on `address`, preferably below the ephemeral range, so that a client cannot take
+/// the port of a node while the node is down.
 ///
 /// # Errors
-/// If no port is free, or the address is not of this machine.
+/// Fails if no port is free or the address is not local.
 pub fn reserve(address: IpAddr) -> io::Result<UdpSocket> {
     let random = |_| {
         let [low, high, ..] = process::random_u64().to_le_bytes();
@@ -118,10 +119,10 @@ pub fn reserve(address: IpAddr) -> io::Result<UdpSocket> {
     free.map_or_else(|| UdpSocket::bind((address, 0)), Ok)
 }
 
-/// Reserves a port of this machine for as long as the returned socket lives.
+/// Reserves a local port for the lifetime of the returned socket.
 ///
 /// # Errors
-/// [`LaunchError::PortInUse`] or [`LaunchError::NoPort`].
+/// Returns [`LaunchError::PortInUse`] or [`LaunchError::NoPort`] if the port is unavailable.
 pub fn bind(address: SocketAddr) -> Result<UdpSocket, LaunchError> {
     UdpSocket::bind(address).map_err(|source| {
         if source.kind() == io::ErrorKind::AddrInUse {
@@ -145,11 +146,12 @@ pub struct LocalCluster {
 }
 
 impl LocalCluster {
-    /// Writes `dir/cluster.toml` and starts every node with its data in `dir/node-I`.
-    /// `executable` is the `distkv` program.
+    /// Writes `dir/cluster.toml` and starts every node with the data directory `dir/node-I`.
+    /// `executable` is the path of the `distkv` binary.
     ///
     /// # Errors
-    /// [`LaunchError`]; the nodes that were started are killed.
+    /// Returns [`LaunchError`] if a file cannot be written or a node cannot be started. Nodes that
+    /// have already started are killed.
     pub fn start(
         executable: &Path,
         cluster: ClusterConfig,
@@ -158,11 +160,11 @@ impl LocalCluster {
         Self::start_nice(executable, 0, cluster, dir)
     }
 
-    /// Like [`Self::start`], with all nodes at a niceness of 0 to 19, so that the process that
-    /// measures them has priority.
+    /// Starts a cluster like [`Self::start`], but runs the nodes at the niceness `nice` (0 to 19),
+    /// so that the process that measures them has priority.
     ///
     /// # Errors
-    /// As [`Self::start`].
+    /// Fails in the same cases as [`Self::start`].
     pub fn start_nice(
         executable: &Path,
         nice: u8,
@@ -176,10 +178,11 @@ impl LocalCluster {
         Ok(started)
     }
 
-    /// Writes the files of a cluster but starts no node: some may run on other machines.
+    /// Writes the files of a cluster without starting any node, which allows some nodes to run on
+    /// other machines.
     ///
     /// # Errors
-    /// [`LaunchError`] if the files cannot be written.
+    /// Returns [`LaunchError`] if the files cannot be written.
     pub fn open(
         executable: &Path,
         nice: u8,
@@ -207,46 +210,46 @@ impl LocalCluster {
         })
     }
 
-    /// The configuration of the cluster.
+    /// Returns the configuration of the cluster.
     #[must_use]
     pub const fn cluster(&self) -> &Arc<ClusterConfig> {
         &self.cluster
     }
 
-    /// The path of the cluster file.
+    /// Returns the path of the cluster file.
     #[must_use]
     pub fn cluster_file(&self) -> PathBuf {
         self.dir.join(CLUSTER_FILE)
     }
 
-    /// The ids of all members, running or not.
+    /// Returns the ids of all members, whether or not they are running.
     #[must_use]
     pub fn nodes(&self) -> Vec<NodeId> {
         self.cluster.members.iter().map(|member| member.id).collect()
     }
 
-    /// The data directory of a node.
+    /// Returns the data directory of a node.
     #[must_use]
     pub fn data_dir(&self, node: NodeId) -> PathBuf {
         self.dir.join(format!("node-{}", node.0))
     }
 
-    /// The file that receives the output of a node.
+    /// Returns the path of the file that receives the output of a node.
     #[must_use]
     pub fn log_file(&self, node: NodeId) -> PathBuf {
         self.dir.join(format!("node-{}.log", node.0))
     }
 
-    /// The process id of a running node.
+    /// Returns the process id of a node, or `None` if it is not running.
     #[must_use]
     pub fn pid(&self, node: NodeId) -> Option<u32> {
         self.children.get(&node).map(Child::id)
     }
 
-    /// Starts a node that is not running, with the data in its directory.
+    /// Starts a node that is not running, using any existing data in its directory.
     ///
     /// # Errors
-    /// [`LaunchError::Spawn`] or [`LaunchError::Io`].
+    /// Returns [`LaunchError::Spawn`] or [`LaunchError::Io`] if the process cannot be started.
     pub fn start_node(&mut self, node: NodeId) -> Result<(), LaunchError> {
         let log_path = self.log_file(node);
         let open = || OpenOptions::new().create(true).append(true).open(&log_path);
@@ -282,21 +285,22 @@ impl LocalCluster {
         Ok(())
     }
 
-    /// Starts a node that is not in the cluster file, at a free loopback port. It joins the cluster
-    /// by an operator's command.
+    /// Starts a node that is not in the cluster file on a free loopback port, and returns its
+    /// address. The node joins the cluster when an operator adds it.
     ///
     /// # Errors
-    /// [`LaunchError::Spawn`], [`LaunchError::Io`] or [`LaunchError::NoPort`].
+    /// Returns [`LaunchError::NoPort`] if no port is free, and [`LaunchError::Spawn`] or
+    /// [`LaunchError::Io`] if the process cannot be started.
     pub fn start_newcomer(&mut self, node: NodeId) -> Result<SocketAddr, LaunchError> {
         let address = loopback_members(1, None)?[0].address;
         self.start_newcomer_at(node, address)?;
         Ok(address)
     }
 
-    /// Like [`Self::start_newcomer`], at a given address of this machine.
+    /// Starts a node like [`Self::start_newcomer`], but on the given local address.
     ///
     /// # Errors
-    /// [`LaunchError::Spawn`] or [`LaunchError::Io`].
+    /// Returns [`LaunchError::Spawn`] or [`LaunchError::Io`] if the process cannot be started.
     pub fn start_newcomer_at(
         &mut self,
         node: NodeId,
@@ -306,10 +310,11 @@ impl LocalCluster {
         self.start_node(node)
     }
 
-    /// Waits until a node says that it leads and a majority agrees.
+    /// Waits until a majority of the nodes agrees on a leader, and returns its id.
     ///
     /// # Errors
-    /// [`LaunchError::Ended`] if a process ends meanwhile, [`LaunchError::NoLeader`] after `limit`.
+    /// Returns [`LaunchError::Ended`] if a node exits in the meantime, and
+    /// [`LaunchError::NoLeader`] if there is no leader after `limit`.
     pub fn wait_for_leader(&mut self, limit: Duration) -> Result<NodeId, LaunchError> {
         let deadline = Instant::now() + limit;
         let wait = patience(self.cluster.timing.election(), Duration::ZERO);
@@ -328,16 +333,16 @@ impl LocalCluster {
         }
     }
 
-    /// True if any node runs, as of the last [`Self::check`].
+    /// Returns true if any node is running, as of the last call to [`Self::check`].
     #[must_use]
     pub fn is_running(&self) -> bool {
         !self.children.is_empty()
     }
 
-    /// Checks that all started processes still run.
+    /// Checks that all started nodes are still running.
     ///
     /// # Errors
-    /// [`LaunchError::Ended`] with the last lines of the node's output.
+    /// Returns [`LaunchError::Ended`], with the last lines of its output, if a node has exited.
     pub fn check(&mut self) -> Result<(), LaunchError> {
         let mut ended = None;
         for (node, child) in &mut self.children {
@@ -355,17 +360,17 @@ impl LocalCluster {
     /// Sends a signal to a running node.
     ///
     /// # Errors
-    /// [`LaunchError::NotRunning`].
+    /// Returns [`LaunchError::NotRunning`] if the node is not running.
     pub fn signal(&mut self, node: NodeId, signal: Signal) -> Result<(), LaunchError> {
         let pid = self.children.get(&node).map(Pid::from_child);
         let sent = pid.is_some_and(|pid| kill_process(pid, signal).is_ok());
         if sent { Ok(()) } else { Err(LaunchError::NotRunning { node }) }
     }
 
-    /// Kills a node without warning (SIGKILL) and waits until it is gone.
+    /// Kills a node with SIGKILL and waits for it to exit.
     ///
     /// # Errors
-    /// [`LaunchError::NotRunning`].
+    /// Returns [`LaunchError::NotRunning`] if the node is not running.
     pub fn kill(&mut self, node: NodeId) -> Result<(), LaunchError> {
         let Some(mut child) = self.children.remove(&node) else {
             return Err(LaunchError::NotRunning { node });
@@ -374,10 +379,10 @@ impl LocalCluster {
         Ok(())
     }
 
-    /// Kills a node if it runs, and starts it again with its data.
+    /// Kills a node if it is running, and restarts it with its existing data.
     ///
     /// # Errors
-    /// [`LaunchError::Spawn`] or [`LaunchError::Io`].
+    /// Returns [`LaunchError::Spawn`] or [`LaunchError::Io`] if the process cannot be started.
     pub fn restart(&mut self, node: NodeId) -> Result<(), LaunchError> {
         if let Some(mut child) = self.children.remove(&node) {
             end(&mut child);
@@ -385,10 +390,10 @@ impl LocalCluster {
         self.start_node(node)
     }
 
-    /// A fresh report of every running node.
+    /// Requests a new report from every running node and returns the reports.
     ///
     /// # Errors
-    /// [`LaunchError::NoReport`] if a node does not write its report in time.
+    /// Returns [`LaunchError::NoReport`] if a node does not write its report in time.
     pub fn reports(&mut self) -> Result<BTreeMap<NodeId, NodeReport>, LaunchError> {
         let running: Vec<NodeId> = self.children.keys().copied().collect();
         let mut asked = BTreeMap::new();
@@ -421,14 +426,14 @@ impl LocalCluster {
         Ok(reports)
     }
 
-    /// CPU time and memory of a running node.
+    /// Returns the CPU time and memory usage of a node, or `None` if it is not running.
     #[must_use]
     pub fn usage(&self, node: NodeId) -> Option<process::ProcessUsage> {
         self.pid(node).map(|pid| process::usage(Some(pid)))
     }
 
-    /// Stops every node cleanly, and kills those that do not stop in time. Returns the ids of the
-    /// killed nodes.
+    /// Shuts down every node gracefully, kills those that do not exit in time, and returns the ids
+    /// of the killed nodes.
     pub fn stop(&mut self) -> Vec<NodeId> {
         let running: Vec<NodeId> = self.children.keys().copied().collect();
         for node in running {
@@ -449,14 +454,14 @@ impl LocalCluster {
         killed
     }
 
-    /// The last lines of a node's output.
+    /// Returns the last lines of a node's output.
     #[must_use]
     pub fn log_tail(&self, node: NodeId) -> String {
         last_lines(&self.log_file(node))
     }
 }
 
-/// The leader, if a majority agrees.
+/// Returns the leader if a majority of `statuses` agrees on it.
 #[must_use]
 pub fn agreed_leader(statuses: &[(NodeId, Option<NodeStatus>)]) -> Option<NodeId> {
     let known = || statuses.iter().filter_map(|(_, status)| status.as_ref());
@@ -496,7 +501,7 @@ fn io_error(path: &Path, source: io::Error) -> LaunchError {
     LaunchError::Io { path: path.display().to_string(), source }
 }
 
-/// The cluster file's name within a cluster's directory.
+/// The name of the cluster file in the directory of a cluster.
 pub const CLUSTER_FILE: &str = "cluster.toml";
 const STOP_TIMEOUT: Duration = Duration::from_secs(10);
 const REPORT_TIMEOUT: Duration = Duration::from_secs(10);

@@ -12,7 +12,7 @@ use std::process::{Child, Stdio};
 use std::time::{Duration, Instant};
 use thiserror::Error;
 
-/// A proxy that did not start, or has ended.
+/// The reason why a proxy failed to start or is no longer running.
 #[derive(Debug, Error)]
 #[expect(missing_docs, reason = "the messages describe the variants and their fields")]
 pub enum LocalProxyError {
@@ -22,7 +22,7 @@ pub enum LocalProxyError {
     Ended { status: String, log: String, tail: String },
 }
 
-/// A process of `distkv proxy`.
+/// A `distkv proxy` child process.
 #[derive(Debug)]
 pub struct LocalProxy {
     child: Child,
@@ -31,14 +31,14 @@ pub struct LocalProxy {
 }
 
 impl LocalProxy {
-    /// What the proxy prints before its address once it accepts connections.
+    /// The text that the proxy prints, followed by its address, once it accepts connections.
     pub const READY: &str = "clients are answered at";
 
-    /// Starts the proxy at a niceness of 0 to 19, with its output in `log`, and waits until it
-    /// accepts connections at `listen`.
+    /// Starts a proxy at the niceness `nice` (0 to 19) and waits until it accepts connections on
+    /// `listen`. Its output is written to `log`.
     ///
     /// # Errors
-    /// [`LocalProxyError`] if the proxy does not start.
+    /// Returns [`LocalProxyError`] if the proxy does not start.
     pub fn start(
         executable: &Path,
         nice: u8,
@@ -77,37 +77,38 @@ impl LocalProxy {
         Ok(started)
     }
 
-    /// The address at which the proxy listens.
+    /// Returns the address on which the proxy listens.
     #[must_use]
     pub const fn address(&self) -> SocketAddr {
         self.address
     }
 
-    /// The process id of the proxy.
+    /// Returns the process id of the proxy.
     #[must_use]
     pub fn pid(&self) -> u32 {
         self.child.id()
     }
 
-    /// Checks that the proxy runs.
+    /// Checks that the proxy is still running.
     ///
     /// # Errors
-    /// [`LocalProxyError::Ended`] with the last lines of the proxy's output.
+    /// Returns [`LocalProxyError::Ended`], with the last lines of its output, if the proxy has
+    /// exited.
     pub fn check(&mut self) -> Result<(), LocalProxyError> {
         let Some(status) = self.child.try_wait()? else { return Ok(()) };
         let (log, tail) = (self.log.display().to_string(), last_lines(&self.log));
         Err(LocalProxyError::Ended { status: status.to_string(), log, tail })
     }
 
-    /// Kills the proxy without warning (SIGKILL).
+    /// Kills the proxy with SIGKILL.
     pub fn kill(mut self) {
         end(&mut self.child);
     }
 }
 
 impl Drop for LocalProxy {
-    /// Stops the proxy after it has answered the requests that it has received. Kills it if that
-    /// takes too long.
+    /// Shuts down the proxy gracefully, letting it answer the requests it has received, and kills
+    /// it if it does not exit in time.
     fn drop(&mut self) {
         if self.check().is_ok() {
             let _ = kill_process(Pid::from_child(&self.child), Signal::TERM);

@@ -6,7 +6,7 @@ use distkv_core::storage::{Disk as _, Durability, Log, Recovered};
 use std::path::Path;
 use thiserror::Error;
 
-/// A failure of the log. The node stops, and recovers at its next start (rule 9).
+/// A failure of the durable log. The node stops, and recovers when it is restarted (rule 9).
 #[derive(Debug, Error)]
 #[error("the log in {dir} failed: {reason}")]
 pub struct LogFailure {

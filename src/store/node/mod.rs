@@ -1,8 +1,8 @@
-//! The node process, and clusters of nodes on this machine.
+//! The node process, and clusters on the local machine.
 //!
-//! [`run`] runs one node in this process, [`launcher`] starts several node processes, and
-//! [`ThreadCluster`] runs nodes on threads of this process. The protocol is in
-//! [`distkv_core::replica`]; this module adds only the socket, the log, the clock and the signals.
+//! [`run`] runs one node in the current process, [`launcher`] starts several node processes, and
+//! [`ThreadCluster`] runs nodes on threads of the current process. The protocol is implemented in
+//! [`distkv_core::replica`]; this module connects it to a socket, a log, a clock and signals.
 
 mod ballast;
 mod health;

@@ -11,23 +11,23 @@ use serde::{Deserialize, Serialize};
 use std::path::{Path, PathBuf};
 use thiserror::Error;
 
-/// The file's name within the data directory.
+/// The name of the report file in the data directory.
 pub const REPORT_FILE: &str = "node-report.json";
 
-/// The report of one node, with counters since its start.
+/// The state and resource usage of one node. Counters are cumulative since the node started.
 #[derive(Clone, Debug, PartialEq, Serialize, Deserialize)]
 pub struct NodeReport {
-    /// 1 for the first report of this process.
+    /// The sequence number of this report within the process, starting at 1.
     pub reports_written: u64,
     /// The process id.
     pub pid: u32,
-    /// Seconds since the start.
+    /// The time since the node started, in seconds.
     pub uptime_seconds: f64,
-    /// CPU seconds, user and system.
+    /// The user and system CPU time, in seconds.
     pub cpu_seconds: f64,
     /// Peak resident set size, in bytes.
     pub peak_rss_bytes: u64,
-    /// Iterations of the node's loop.
+    /// Iterations of the node's event loop.
     #[serde(default)]
     pub turns: u64,
     /// Datagrams sent.
@@ -40,17 +40,17 @@ pub struct NodeReport {
     pub bytes_retransmitted: u64,
     /// Datagrams that were not valid messages.
     pub garbage_datagrams: u64,
-    /// Datagrams that the socket dropped because the kernel took no more.
+    /// Outgoing datagrams that were dropped because the send queue was full.
     pub datagrams_dropped: u64,
-    /// Datagrams that the system refused to send.
+    /// Datagrams that the operating system refused to send.
     #[serde(default)]
     pub send_errors: u64,
-    /// Usage of the log.
+    /// Usage statistics of the log.
     pub log: LogUsage,
-    /// Time per stage, summed over the writes that this node answered as the leader.
+    /// The time spent in each stage, summed over the writes that this node answered as the leader.
     #[serde(default)]
     pub stages: StageTimes,
-    /// Work of the erasure coders.
+    /// The work spent on erasure coding.
     #[serde(default)]
     pub coding: CodingTimes,
     /// Reads that found the value in the cache.
@@ -59,7 +59,8 @@ pub struct NodeReport {
     /// Reads that did not find the value in the cache.
     #[serde(default)]
     pub cache_misses: u64,
-    /// All that a trial measures of the node. Times in its counters are in nanoseconds.
+    /// The resource usage that a trial records for the node. Times in its counters are in
+    /// nanoseconds.
     #[serde(default)]
     pub resources: NodeResources,
     /// The last slot that the state digest covers.
@@ -70,21 +71,21 @@ pub struct NodeReport {
     pub status: NodeStatus,
 }
 
-/// A report that cannot be written or read.
+/// An error from reading or writing a node report.
 #[derive(Debug, Error)]
 #[error("node report {file}: {reason}")]
 pub struct ReportError {
     /// Path of the report file.
     pub file: String,
-    /// What the system said.
+    /// The message of the underlying error.
     pub reason: String,
 }
 
 impl NodeReport {
-    /// Writes the report into `data_dir`.
+    /// Writes the report to `data_dir`.
     ///
     /// # Errors
-    /// [`ReportError`] with the file.
+    /// Returns [`ReportError`] if the file cannot be written.
     pub fn write(&self, data_dir: &Path) -> Result<(), ReportError> {
         let path = data_dir.join(REPORT_FILE);
         let refused = |reason: String| ReportError { file: path.display().to_string(), reason };
@@ -96,10 +97,10 @@ impl NodeReport {
             .map_err(|error| refused(error.to_string()))
     }
 
-    /// Reads the report in `data_dir`; `None` if there is no report.
+    /// Reads the report in `data_dir`, or returns `None` if there is none.
     ///
     /// # Errors
-    /// [`ReportError`] with the file.
+    /// Returns [`ReportError`] if the file cannot be read or parsed.
     pub fn read(data_dir: &Path) -> Result<Option<Self>, ReportError> {
         let path: PathBuf = data_dir.join(REPORT_FILE);
         let refused = |reason: String| ReportError { file: path.display().to_string(), reason };

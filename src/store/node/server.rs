@@ -43,17 +43,17 @@ pub struct NodeOptions {
     pub cluster: Arc<ClusterConfig>,
     /// The id of the node.
     pub node: NodeId,
-    /// The address for a node that is not in the cluster file.
+    /// The listen address, for a node that is not in the cluster file.
     pub address: Option<SocketAddr>,
     /// The data directory, created if it is missing.
     pub data_dir: PathBuf,
-    /// True to print a line per event to standard error.
+    /// Whether to print a line for each event to standard error.
     pub is_traced: bool,
-    /// The address of the HTTP endpoints for monitoring, if they are wanted.
+    /// The address of the HTTP monitoring endpoints, or `None` to disable them.
     pub http: Option<SocketAddr>,
 }
 
-/// Why a node did not start, or stopped.
+/// The reason why a node failed to start or stopped.
 #[derive(Debug, Error)]
 #[expect(missing_docs, reason = "the messages describe the variants and their fields")]
 pub enum NodeError {
@@ -88,11 +88,13 @@ pub enum NodeError {
     Report(#[from] ReportError),
 }
 
-/// Runs a node until it gets SIGTERM or SIGINT. It logs through `tracing`, to standard error unless
-/// the program has a subscriber.
+/// Runs a node until it receives SIGTERM or SIGINT.
+///
+/// The node logs through `tracing`. Events go to standard error unless the application has
+/// installed a subscriber.
 ///
 /// # Errors
-/// [`NodeError`] when it cannot start, or its log fails.
+/// Returns [`NodeError`] if the node cannot start or its durable log fails.
 pub fn run(options: NodeOptions) -> Result<(), NodeError> {
     crate::system::logging::to_standard_error();
     run_under(options, Supervisor::of_system, || {})

@@ -16,7 +16,9 @@ use std::sync::{Arc, mpsc};
 use std::thread::JoinHandle;
 use tokio::sync::oneshot;
 
-/// Nodes on threads of this process. Dropping the cluster stops them.
+/// A cluster whose nodes run on threads of the current process, for tests and examples.
+///
+/// The nodes use real sockets and files. Dropping the cluster stops them.
 #[derive(Debug)]
 pub struct ThreadCluster {
     config: Arc<ClusterConfig>,
@@ -30,12 +32,14 @@ struct Node {
 }
 
 impl ThreadCluster {
-    /// Starts `count` nodes on free loopback ports, with their data in `dir/node-I`. These
-    /// directories must not hold the data of another cluster. Values are coded as `distkv cluster`
-    /// does by default.
+    /// Starts `count` nodes on free loopback ports, with the data directories `dir/node-I`.
+    ///
+    /// These directories must not contain the data of another cluster. The cluster uses the same
+    /// default policy and erasure code as `distkv cluster`.
     ///
     /// # Errors
-    /// [`LaunchError`]; the nodes that were started are stopped.
+    /// Returns [`LaunchError`] if the cluster cannot be started. Nodes that have already started
+    /// are stopped.
     pub fn start(count: u8, dir: &Path) -> Result<Self, LaunchError> {
         let (policy, members) = (Policy::DEFAULT, loopback_members(count, None)?);
         let code = default_code(policy, u8::MAX, count)?;
@@ -68,13 +72,13 @@ impl ThreadCluster {
         Ok(started)
     }
 
-    /// The configuration of the cluster, for clients.
+    /// Returns the configuration of the cluster, from which clients can be created.
     #[must_use]
     pub const fn config(&self) -> &Arc<ClusterConfig> {
         &self.config
     }
 
-    /// Stops a node if it runs. The other nodes are not told.
+    /// Stops a node if it is running, without notifying the other nodes.
     pub fn stop(&mut self, node: NodeId) {
         if let Some(Node { stop, thread }) = self.nodes.remove(&node) {
             drop(stop);

@@ -1,13 +1,13 @@
-//! The clock of nodes and clients: nanoseconds since its creation.
+//! The monotonic clock of nodes and clients.
 //!
-//! The clock runs on while the machine is suspended, so that leases expire then too. While a
-//! virtual machine is paused from outside, its clocks may stand still, and no program in it can
-//! notice: see [`may_stand_still`].
+//! The clock keeps running while the machine is suspended, so leases also expire during a
+//! suspension. However, the clocks of a virtual machine may stop while its host pauses it, and the
+//! guest cannot detect this. See [`may_stand_still`].
 
 use distkv_core::time::{Duration, Instant};
 use rustix::time::{ClockId, clock_gettime};
 
-/// A clock that counts from its creation.
+/// A clock that counts nanoseconds since its creation.
 #[derive(Clone, Copy, Debug)]
 pub struct Clock {
     /// The system's clock at the creation, in nanoseconds.
@@ -15,28 +15,29 @@ pub struct Clock {
 }
 
 impl Clock {
-    /// A clock that starts now.
+    /// Creates a clock that starts now.
     #[must_use]
     #[expect(clippy::new_without_default, reason = "a clock's creation is an event, not a default")]
     pub fn new() -> Self {
         Self { origin: nanos() }
     }
 
-    /// Time since the creation; at least 1 ns, as 0 means "right now" to the state machines.
+    /// Returns the time since the clock was created. The result is at least 1 ns, because the state
+    /// machines interpret 0 as "immediately".
     #[must_use]
     pub fn now(&self) -> Instant {
         Instant::from_nanos(nanos().saturating_sub(self.origin).max(1))
     }
 
-    /// Converts an instant of this clock to one of the system. Repeated conversions differ
-    /// slightly.
+    /// Converts an instant of this clock to a system instant. Repeated conversions give slightly
+    /// different results.
     #[must_use]
     pub fn system(&self, at: Instant) -> std::time::Instant {
         std::time::Instant::now() + at.since(self.now())
     }
 
-    /// Converts an instant of the system to one of this clock. Repeated conversions differ
-    /// slightly.
+    /// Converts a system instant to an instant of this clock. Repeated conversions give slightly
+    /// different results.
     #[must_use]
     pub fn instant(&self, at: std::time::Instant) -> Instant {
         let ago = std::time::Instant::now().saturating_duration_since(at);
@@ -47,7 +48,7 @@ impl Clock {
     }
 }
 
-/// The system's clock, in nanoseconds from any origin.
+/// Returns the system's monotonic time, in nanoseconds from an arbitrary origin.
 #[must_use]
 pub fn nanos() -> u64 {
     let time = clock_gettime(ClockId::Boottime);
@@ -56,8 +57,8 @@ pub fn nanos() -> u64 {
     u64::try_from(span.as_nanos()).unwrap_or(u64::MAX)
 }
 
-/// True if this machine can be paused without its clock counting the pause, as virtual machines
-/// can. Decided by Linux's `/proc/cpuinfo`, and by the clock source that Linux uses.
+/// Returns true if this machine can be paused without its clock advancing, as a virtual machine
+/// can. The result is based on `/proc/cpuinfo` and the clock source that Linux uses.
 #[must_use]
 pub fn may_stand_still() -> bool {
     let read = |file| std::fs::read_to_string(file).unwrap_or_default();

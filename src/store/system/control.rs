@@ -1,11 +1,13 @@
-//! Changes a node's emulated network at run time, for tests and experiments.
+//! Run-time control of a node's emulated network, for tests and experiments.
 //!
-//! A request carries a [`NetemCommand`] to one node. The node's driver executes it outside the
-//! state machine, and answers with the state of its links. Datagrams to a peer pass the node's
-//! netem; datagrams from a peer that is cut off are dropped unread. Links to clients are never cut,
-//! so that a node can be healed. Changes last until the node restarts. Commands are refused unless
-//! the cluster file has `allow_control = true` in `[netem]`: whoever reaches the port could
-//! otherwise partition the cluster.
+//! A request carries a [`NetemCommand`] to one node. The node's driver executes the command outside
+//! the state machine and responds with the state of its links. Outgoing datagrams pass through the
+//! node's network emulator, and incoming datagrams from a disconnected peer are dropped. Links to
+//! clients are never cut, so a partition can always be healed. Changes last until the node
+//! restarts.
+//!
+//! Commands are rejected unless the cluster file sets `allow_control = true` in `[netem]`, because
+//! anyone who can reach the port could otherwise partition the cluster.
 
 use distkv_core::config::ClusterConfig;
 use distkv_core::netem::{CardConfig, Netem};
@@ -15,7 +17,7 @@ use std::collections::BTreeSet;
 use std::net::SocketAddr;
 use std::sync::Arc;
 
-/// The direction in which a link is cut or healed, seen from the node that gets the command.
+/// The direction in which a link is cut or healed, relative to the node that receives the command.
 #[derive(Clone, Copy, Debug, Default, PartialEq, Eq, Serialize, Deserialize)]
 pub enum Direction {
     /// Datagrams from the peer.
@@ -27,8 +29,10 @@ pub enum Direction {
     Both,
 }
 
-/// A change of the emulated network. Links are healed first, then cut. The default changes nothing
-/// and only asks for the state of the links.
+/// A change to the emulated network.
+///
+/// Links are healed before any are cut. The default command changes nothing and only queries the
+/// state of the links.
 #[derive(Clone, Debug, Default, PartialEq, Serialize, Deserialize)]
 pub struct NetemCommand {
     /// Peers whose links are healed; an empty list means all.
@@ -41,11 +45,11 @@ pub struct NetemCommand {
     pub to: Vec<u8>,
     /// Probability that a datagram to these peers is lost.
     pub loss: Option<f64>,
-    /// Delay of datagrams to these peers.
+    /// The delay of datagrams to these peers, in milliseconds.
     pub delay_ms: Option<f64>,
-    /// Spread of that delay, to either side.
+    /// The maximum deviation from that delay in either direction, in milliseconds.
     pub jitter_ms: Option<f64>,
-    /// The rate of the node's link, in Mbit/s; 0 is no limit.
+    /// The bandwidth of the node, in Mbit/s; 0 means unlimited.
     pub rate_mbit: Option<f64>,
 }
 
@@ -60,29 +64,29 @@ pub struct LinkState {
     pub is_cut_out: bool,
     /// Probability that a datagram to the peer is lost.
     pub loss: f64,
-    /// Delay of datagrams to the peer.
+    /// The delay of datagrams to the peer, in milliseconds.
     pub delay_ms: f64,
-    /// Spread of that delay.
+    /// The maximum deviation from that delay in either direction, in milliseconds.
     pub jitter_ms: f64,
 }
 
 impl NetemCommand {
-    /// The command as the bytes of a request.
+    /// Encodes the command as the payload of a request.
     #[must_use]
     pub fn encode(&self) -> Vec<u8> {
         pack(self)
     }
 }
 
-/// Decodes the answer to a command: the links, or why nothing was changed.
+/// Decodes the response to a command into the state of the node's links.
 ///
 /// # Errors
-/// The reason, as text.
+/// Returns a message if the command was rejected or the response is malformed.
 pub fn decode_answer(answer: &[u8]) -> Result<Vec<LinkState>, String> {
     unpack::<Result<Vec<LinkState>, String>>(answer, "links").map_err(|error| error.to_string())?
 }
 
-/// Executes commands in a node's driver.
+/// The handler of network emulation commands in a node's driver.
 #[derive(Debug)]
 pub struct NetemControl {
     cluster: Arc<ClusterConfig>,
@@ -93,7 +97,8 @@ pub struct NetemControl {
 }
 
 impl NetemControl {
-    /// The control of `node` at the address `local`. Refuses every command unless `is_allowed`.
+    /// Creates the handler for `node` at the address `local`. It rejects every command unless
+    /// `is_allowed` is true.
     #[must_use]
     pub const fn new(
         cluster: Arc<ClusterConfig>,
@@ -104,13 +109,14 @@ impl NetemControl {
         Self { cluster, node, local, is_allowed, cut_in: BTreeSet::new() }
     }
 
-    /// True if datagrams from this address are dropped.
+    /// Returns true if datagrams from this address are dropped.
     #[must_use]
     pub fn is_cut_from(&self, from: SocketAddr) -> bool {
         self.cut_in.contains(&from)
     }
 
-    /// Executes an encoded command, completely or not at all. Returns the encoded answer.
+    /// Executes an encoded command, either completely or not at all, and returns the encoded
+    /// response.
     pub fn handle(&mut self, netem: Option<&mut Netem>, command: &[u8]) -> Vec<u8> {
         pack(&self.execute(netem, command))
     }

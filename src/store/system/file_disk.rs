@@ -24,7 +24,7 @@ use std::sync::Arc;
 use std::time::{Duration, Instant};
 use tokio::sync::Notify;
 
-/// The files of one data directory.
+/// A [`Disk`] backed by the files of one data directory, which is locked against other processes.
 #[derive(Debug)]
 pub struct FileDisk {
     directory: PathBuf,
@@ -59,10 +59,10 @@ struct Handle {
 }
 
 impl FileDisk {
-    /// Opens a directory, and creates it if it is missing.
+    /// Opens a directory, creating it if necessary.
     ///
     /// # Errors
-    /// [`DiskError::Locked`] if another process uses the directory.
+    /// Returns [`DiskError::Locked`] if another process is using the directory.
     pub fn open(directory: &Path) -> Result<Self, DiskError> {
         let failed = |operation| {
             move |error: io::Error| DiskError::Failed {
@@ -106,11 +106,13 @@ impl FileDisk {
         })
     }
 
-    /// Creates a directory and its missing parents, and syncs their entries. Otherwise a power
-    /// failure could remove the directory with its synced files.
+    /// Creates a directory and any missing parents, and syncs their directory entries.
+    ///
+    /// Without that sync, a power failure could lose the directory even though its files were
+    /// synced.
     ///
     /// # Errors
-    /// The error of the system.
+    /// Returns the underlying I/O error.
     pub fn make_directory(directory: &Path) -> io::Result<()> {
         let missing = missing(directory);
         fs::create_dir_all(directory)?;
@@ -129,31 +131,34 @@ impl FileDisk {
         Ok(())
     }
 
-    /// Sets how many zeroes are written ahead of small batches; 0 for none.
+    /// Sets the number of zero bytes that are written ahead of small batches; 0 disables this.
     #[must_use]
     pub fn with_zero_ahead(mut self, bytes: u64) -> Self {
         self.zero_ahead_bytes = bytes;
         self
     }
 
-    /// Lets large appends bypass the system's cache while little is read. They reach the system only
-    /// with the next sync, so [`Disk::write_back_steadily`] ends this.
+    /// Allows large appends to bypass the page cache while little of the written data is read back.
+    ///
+    /// Such appends reach the operating system only at the next sync, so
+    /// [`Disk::write_back_steadily`] disables them.
     #[must_use]
     pub fn with_direct_writes(mut self, is_allowed: bool) -> Self {
         self.credit = is_allowed.then_some(CacheCredit::FULL);
         self
     }
 
-    /// Makes every sync longer by a delay drawn from `delays`.
+    /// Prolongs every sync by a delay drawn from `delays`.
     #[must_use]
     pub fn with_delays(mut self, delays: SyncDelays) -> Self {
         self.delays = Some(delays);
         self
     }
 
-    /// Hands the sync that was begun to another thread, which notifies `ended` at its end. If the
-    /// system has no thread left, `ended` is notified at once, and [`Disk::end_sync`] does the
-    /// work.
+    /// Moves the pending sync to a background thread, which notifies `ended` on completion.
+    ///
+    /// If no thread can be created, `ended` is notified immediately and [`Disk::end_sync`] performs
+    /// the sync.
     pub fn sync_elsewhere(&mut self, ended: &Arc<Notify>) {
         if self.syncer.is_none() {
             self.syncer = Syncer::start(Arc::clone(ended)).ok();
@@ -486,7 +491,8 @@ impl Disk for FileDisk {
 /// Replaces a file durably and atomically.
 ///
 /// # Errors
-/// The error of the system. The file is then unchanged, unless only the last sync failed.
+/// Returns the underlying I/O error. The file is then unchanged, unless only the final sync of its
+/// directory failed.
 pub fn replace_file(file: &Path, contents: &[u8]) -> io::Result<()> {
     let mut new = file.as_os_str().to_owned();
     new.push(".new");

@@ -1,4 +1,4 @@
-//! Creates and reads key files, and makes the settings for sealed datagrams from them.
+//! Creates and reads key files, and derives the encryption settings from them.
 
 use super::process::entropy;
 use super::quoting::shell_word;
@@ -11,7 +11,7 @@ use std::os::unix::fs::{OpenOptionsExt as _, PermissionsExt as _};
 use std::path::{Path, PathBuf};
 use thiserror::Error;
 
-/// Why keys cannot be read, written or created.
+/// An error from reading, writing or generating keys.
 #[derive(Debug, Error)]
 #[expect(missing_docs, reason = "the messages describe the variants and their fields")]
 pub enum KeyFileError {
@@ -21,7 +21,7 @@ pub enum KeyFileError {
         shell_word(file)
     )]
     Unreadable { file: String, source: io::Error },
-    /// Other users of the machine can read the keys.
+    /// The key file is accessible to other users.
     #[error(
         "key file {file} can be read by others (mode {mode:03o}): chmod 600 {}",
         shell_word(file)
@@ -31,12 +31,12 @@ pub enum KeyFileError {
     Malformed { file: String, source: KeyError },
     #[error("key file {file}: {source}")]
     Unwritten { file: String, source: io::Error },
-    /// The file exists, and a cluster may depend on its keys.
+    /// The file already exists, and a cluster may depend on its keys.
     #[error("{file} already exists, and keys are never overwritten: remove it, or name another")]
     Exists { file: String },
     #[error("the key file is a copy without the members' key: a node needs the whole file")]
     NoMembers,
-    /// Clients of this cluster have the rights of operators.
+    /// The file has no operator key, so every client has operator privileges.
     #[error(
         "key file {file} has no operators' key: whoever has the clients' key may change the \
          cluster. To separate the roles, add an operators line as 'distkv keys' writes it to the \
@@ -49,16 +49,16 @@ pub enum KeyFileError {
     Entropy(io::Error),
 }
 
-/// The path of `key_file`, which is relative to the directory of the cluster file.
+/// Resolves `key_file` relative to the directory of the cluster file.
 #[must_use]
 pub fn key_path(cluster_file: &Path, key_file: &str) -> PathBuf {
     cluster_file.parent().unwrap_or_else(|| Path::new("")).join(key_file)
 }
 
-/// Reads a key file. Other users of the machine must not be able to read it.
+/// Reads a key file, which must not be accessible to other users.
 ///
 /// # Errors
-/// [`KeyFileError`], whose message has the remedy.
+/// Returns [`KeyFileError`] if the file is unreadable, malformed or accessible to other users.
 pub fn read_key_file(path: &Path) -> Result<Keys, KeyFileError> {
     let file = path.display().to_string();
     let unreadable = |source| KeyFileError::Unreadable { file: file.clone(), source };
@@ -74,7 +74,8 @@ pub fn read_key_file(path: &Path) -> Result<Keys, KeyFileError> {
 /// Writes `keys` to a new file that only its owner can read.
 ///
 /// # Errors
-/// [`KeyFileError::Exists`], [`KeyFileError::Unwritten`].
+/// Returns [`KeyFileError::Exists`] if the file exists, and [`KeyFileError::Unwritten`] if it
+/// cannot be written.
 pub fn write_key_file(path: &Path, keys: &Keys) -> Result<(), KeyFileError> {
     let file = path.display().to_string();
     let written =
@@ -90,30 +91,33 @@ pub fn write_key_file(path: &Path, keys: &Keys) -> Result<(), KeyFileError> {
     })
 }
 
-/// New random keys, with one for operators.
+/// Generates random keys, including an operator key.
 ///
 /// # Errors
-/// [`KeyFileError::Entropy`].
+/// Returns [`KeyFileError::Entropy`] if the operating system provides no random bytes.
 pub fn new_keys() -> Result<Keys, KeyFileError> {
     let random = || entropy().map_err(KeyFileError::Entropy);
     Ok(Keys::new(random()?, random()?).with_operators(random()?))
 }
 
-/// Gives a new cluster random keys, and names a key file beside its cluster file.
+/// Enables encryption for a new cluster by generating random keys and naming a key file next to the
+/// cluster file.
 ///
 /// # Errors
-/// [`KeyFileError::Entropy`].
+/// Returns [`KeyFileError::Entropy`] if the operating system provides no random bytes.
 pub fn seal(cluster: &mut ClusterConfig) -> Result<(), KeyFileError> {
     cluster.keys = Some(new_keys()?);
     cluster.key_file = Some(KEY_FILE.to_owned());
     Ok(())
 }
 
-/// The settings for sealing, of a node that listens at `listens_at` or of a client (`None`). There
-/// are none if the cluster has no keys.
+/// Returns the encryption settings, or `None` if the cluster has no keys.
+///
+/// `listens_at` is the listen address of a node, or `None` for a client.
 ///
 /// # Errors
-/// [`KeyFileError`] if keys are missing. The caller must never continue without sealing.
+/// Returns [`KeyFileError`] if required keys are missing. The caller must not fall back to
+/// unencrypted communication.
 pub fn seal_config(
     cluster: &ClusterConfig,
     listens_at: Option<SocketAddr>,

@@ -1,11 +1,13 @@
-//! The log of a node or load balancer for its operator: lines with time and level on standard error.
+//! Diagnostic logging for nodes and load balancers: lines with a timestamp and a level on standard
+//! error.
 
 use tracing::Level;
 use tracing_subscriber::filter::Targets;
 use tracing_subscriber::layer::SubscriberExt as _;
 
-/// Writes the events that `RUST_LOG` selects, by default those from `info` up. Does nothing if the
-/// program has a subscriber of `tracing` already.
+/// Installs a `tracing` subscriber that writes to standard error, unless one is already installed.
+///
+/// `RUST_LOG` selects the events. The default is `info` and above.
 pub fn to_standard_error() {
     let usual = Targets::new().with_default(Level::INFO);
     let asked = std::env::var("RUST_LOG").ok().filter(|text| !text.trim().is_empty());
@@ -22,13 +24,17 @@ pub fn to_standard_error() {
     }
 }
 
-/// Counts the failures of a listener to accept a connection, which repeat until their cause ends.
+/// A counter of a listener's failures to accept a connection, used to rate-limit their log
+/// messages.
 #[derive(Debug, Default)]
 pub struct FailedAccepts(u64);
 
 impl FailedAccepts {
-    /// Logs the first, second, fourth failure and so on, and pauses. Most likely no file descriptors
-    /// are left, and connections that end free some.
+    /// Records a failure and pauses briefly. Only the 1st, 2nd, 4th, 8th failure and so on are
+    /// logged.
+    ///
+    /// The usual cause is a lack of file descriptors, and the pause gives other connections time to
+    /// close.
     pub async fn pause(&mut self, error: std::io::Error) {
         self.0 += 1;
         if self.0.is_power_of_two() {

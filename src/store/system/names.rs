@@ -1,8 +1,9 @@
-//! Host names of the cluster file: looked up when it is read, and again while a program runs.
+//! Resolution of the host names in the cluster file, both when the file is read and periodically
+//! afterwards.
 //!
-//! A name stands for the first address that the system returns for it. A member whose name has no
-//! address yet does not keep other members from starting: until one is found, it has an address
-//! that is unreachable.
+//! A name resolves to the first address that the operating system returns. A name that does not
+//! resolve yet does not prevent other members from starting: that member has an unreachable
+//! placeholder address until a lookup succeeds.
 
 use distkv_core::config::ClusterConfig;
 use distkv_core::types::NodeId;
@@ -12,19 +13,19 @@ use std::net::{Ipv6Addr, SocketAddr, ToSocketAddrs as _};
 use std::time::Duration;
 use tokio::sync::mpsc;
 
-/// The address of `HOST:PORT` or `IP:PORT`.
+/// Resolves `HOST:PORT` or `IP:PORT` to a socket address.
 ///
 /// # Errors
-/// When `name` is neither, or its host has no address now.
+/// Fails if `name` has neither form or the host does not resolve.
 pub fn look_up(name: &str) -> io::Result<SocketAddr> {
     let none = || io::Error::new(io::ErrorKind::NotFound, "the name has no address");
     name.to_socket_addrs()?.next().ok_or_else(none)
 }
 
-/// Like [`look_up`], for options of the command line.
+/// Resolves a command-line argument like [`look_up`].
 ///
 /// # Errors
-/// A message that names the accepted forms.
+/// Returns a message that lists the accepted forms.
 pub fn parse(name: &str) -> Result<SocketAddr, String> {
     look_up(name).map_err(|error| format!("{error}; give IP:PORT or HOST:PORT"))
 }
@@ -49,16 +50,16 @@ pub(crate) fn leads_somewhere(address: &SocketAddr) -> bool {
     !matches!(address, SocketAddr::V6(address) if address.ip().segments()[0] == NOWHERE)
 }
 
-/// Addresses of members, from repeated lookups of their names.
+/// A stream of member addresses from periodic lookups of their host names.
 #[derive(Debug)]
 pub struct Lookups(Option<mpsc::Receiver<(NodeId, SocketAddr)>>);
 
 impl Lookups {
-    /// Starts to look up the names of `cluster` repeatedly, if it has any, until the value is
-    /// dropped.
+    /// Starts resolving the host names of `cluster`, if any, periodically until the returned value
+    /// is dropped.
     ///
     /// # Errors
-    /// When the system has no thread left.
+    /// Fails if the background thread cannot be created.
     pub fn start(cluster: &ClusterConfig) -> io::Result<Self> {
         if cluster.names.is_empty() {
             return Ok(Self(None));
@@ -70,8 +71,8 @@ impl Lookups {
         Ok(Self(Some(receiver)))
     }
 
-    /// The next address that was looked up, changed or not. Waits forever in a cluster without
-    /// names.
+    /// Waits for the next lookup result, whether or not the address has changed. Never completes if
+    /// the cluster has no host names.
     pub async fn next(&mut self) -> (NodeId, SocketAddr) {
         if let Some(receiver) = &mut self.0
             && let Some(found) = receiver.recv().await

@@ -1,4 +1,5 @@
-//! Processes: resource usage, niceness, open files, stop signals and random numbers.
+//! Process utilities: resource usage, niceness, open-file limits, termination signals and random
+//! numbers.
 
 use rustix::process::{Resource, Rlimit, getrlimit, setrlimit};
 use rustix::rand::{GetRandomFlags, getrandom};
@@ -10,19 +11,19 @@ use std::process::Command;
 use std::sync::Arc;
 use tokio::signal::unix::{SignalKind, signal};
 
-/// CPU time and memory of a process.
+/// The CPU time and memory usage of a process.
 #[derive(Clone, Copy, Debug, Default, PartialEq)]
 pub struct ProcessUsage {
-    /// CPU seconds, user and system.
+    /// User and system CPU time, in seconds.
     pub cpu_seconds: f64,
     /// Peak resident set size, in bytes.
     pub peak_rss_bytes: u64,
-    /// Present resident set size, in bytes.
+    /// Current resident set size, in bytes.
     pub rss_bytes: u64,
 }
 
-/// Usage of process `pid`, or of this one for `None`, from Linux's `/proc`. Numbers that the system
-/// does not provide are 0.
+/// Reads the resource usage of process `pid`, or of the current process for `None`, from `/proc`.
+/// Unavailable values are 0.
 #[must_use]
 pub fn usage(pid: Option<u32>) -> ProcessUsage {
     let name = pid.map_or_else(|| "self".to_owned(), |pid| pid.to_string());
@@ -42,11 +43,11 @@ pub fn usage(pid: Option<u32>) -> ProcessUsage {
     }
 }
 
-/// A path that leads to this very program for as long as it runs, even when a build or an upgrade
-/// replaces its file.
+/// Returns a path to the running binary that stays valid for the lifetime of the process, even if a
+/// build or an upgrade replaces the file.
 ///
 /// # Errors
-/// If the system does not tell.
+/// Fails if the operating system does not report the path.
 pub fn own_program() -> std::io::Result<PathBuf> {
     let file = std::env::current_exe()?;
     // A container may see the `/proc` of its host, where this process has another number.
@@ -56,8 +57,8 @@ pub fn own_program() -> std::io::Result<PathBuf> {
     Ok(if file.exists() && inode(&file) != inode(&pinned) { file } else { pinned })
 }
 
-/// Gives a process that was started by [`own_program`] the name of its file again, for `ps` and
-/// `pkill`. The system calls it `exe`.
+/// Restores the name of a process that was started through [`own_program`], so that `ps` and
+/// `pkill` see the name of the binary instead of `exe`.
 pub fn restore_name() {
     let file = file_of(Path::new("/proc/self/exe"));
     if rustix::thread::name().is_ok_and(|name| name.as_bytes() == b"exe")
@@ -74,8 +75,10 @@ fn file_of(program: &Path) -> PathBuf {
     target.map_or_else(|| program.to_owned(), known)
 }
 
-/// A command that runs `program` at a niceness of 0 to 19. POSIX's `nice` sets it for all threads
-/// from the beginning. The process id is that of the program.
+/// Returns a command that runs `program` at the niceness `nice` (0 to 19).
+///
+/// The POSIX `nice` utility applies the niceness to all threads from the start. The id of the child
+/// process is that of `program`.
 #[must_use]
 pub fn command(program: &Path, nice: u8) -> Command {
     if nice == 0 {
@@ -88,8 +91,8 @@ pub fn command(program: &Path, nice: u8) -> Command {
     command
 }
 
-/// Raises the limit of open files of this process to `wanted`, as far as the system allows. Returns
-/// the number of files that it may open, at most `wanted`.
+/// Raises the open-file limit of this process to `wanted`, as far as the hard limit allows. Returns
+/// the resulting limit, capped at `wanted`.
 #[must_use]
 pub fn allow_open_files(wanted: usize) -> usize {
     let limit = getrlimit(Resource::Nofile);
@@ -102,24 +105,26 @@ pub fn allow_open_files(wanted: usize) -> usize {
     usize::try_from(allowed).unwrap_or(usize::MAX)
 }
 
-/// A signal by which a process is asked to end.
+/// A signal that asks a process to terminate.
 #[derive(Clone, Copy, Debug, PartialEq, Eq)]
 pub enum StopSignal {
     /// SIGINT, which Ctrl-C sends.
     Interrupt,
     /// SIGTERM, which `kill` sends.
     Terminate,
-    /// SIGHUP, sent when the terminal is gone.
+    /// SIGHUP, which is sent when the terminal closes.
     HangUp,
 }
 
-/// Calls `handle` on a thread of its own at each of these signals, which then no longer end the
-/// process. A SIGHUP that was ignored when the process started stays ignored, because `nohup` asks
-/// for that. An ignored SIGINT does not: shells let their background jobs ignore Ctrl-C, but a
-/// SIGINT that is sent to such a job is meant for it.
+/// Calls `handle` on a dedicated thread whenever one of `signals` arrives, instead of terminating
+/// the process.
+///
+/// If SIGHUP was ignored when the process started, as under `nohup`, it stays ignored. SIGINT is
+/// handled even if it was ignored: shells make background jobs ignore Ctrl-C, but a SIGINT that is
+/// sent to such a job is intentional.
 ///
 /// # Errors
-/// When the system has no thread or descriptor left.
+/// Fails if a thread or file descriptor cannot be created.
 pub fn on_signals(
     signals: &[StopSignal],
     handle: impl Fn(StopSignal) + Send + Sync + 'static,
@@ -155,7 +160,7 @@ fn is_hang_up_ignored(status: &str) -> bool {
         .is_some_and(|mask| mask & 1 == 1)
 }
 
-/// User and system time in a `/proc/PID/stat`, in seconds.
+/// Parses the user and system CPU time, in seconds, from the contents of `/proc/PID/stat`.
 #[must_use]
 pub fn cpu_seconds(stat: &str) -> Option<f64> {
     // The command's name in parentheses may contain blanks, so fields are counted from behind it.
@@ -165,7 +170,7 @@ pub fn cpu_seconds(stat: &str) -> Option<f64> {
     Some((user + system) / TICKS_PER_SECOND)
 }
 
-/// A number that no other process of this machine is likely to have drawn.
+/// Returns a random number that is unlikely to collide with that of another local process.
 #[must_use]
 pub fn random_u64() -> u64 {
     use std::hash::{BuildHasher as _, Hasher as _, RandomState};
@@ -177,10 +182,10 @@ pub fn random_u64() -> u64 {
     hasher.finish().max(1)
 }
 
-/// 32 unpredictable bytes, for keys.
+/// Returns 32 cryptographically secure random bytes, for use as a key.
 ///
 /// # Errors
-/// When the system provides no random bytes. No key may be made without them.
+/// Fails if the operating system provides no random bytes. Keys must not be generated in that case.
 pub fn entropy() -> std::io::Result<[u8; 32]> {
     let mut bytes = [0; 32];
     let mut filled = 0;
@@ -190,7 +195,7 @@ pub fn entropy() -> std::io::Result<[u8; 32]> {
     Ok(bytes)
 }
 
-/// The tick rate that Linux shows to user space on every architecture this builds for.
+/// The clock tick rate that Linux reports to user space on all supported architectures.
 pub const TICKS_PER_SECOND: f64 = 100.0;
 
 #[cfg(test)]

@@ -1,8 +1,8 @@
-//! Makes text from outside safe to use in shell commands, file names, table rows and error messages.
+//! Sanitises external text for use in shell commands, file names, table rows and error messages.
 
 use std::fmt::Display;
 
-/// Quotes a text so that a shell reads it as one word.
+/// Quotes `text` so that a shell reads it as one word.
 pub fn shell_word(text: impl Display) -> String {
     let text = text.to_string();
     let is_plain = |c: char| c.is_alphanumeric() || "-_./=,:+%@".contains(c);
@@ -12,22 +12,25 @@ pub fn shell_word(text: impl Display) -> String {
     }
 }
 
-/// The text with a blank for each line break and control character. These would end a line of a
-/// table, and XML forbids most of them.
+/// Replaces each line break and control character with a space. Such characters would break a table
+/// row, and XML forbids most of them.
 #[must_use]
 pub fn one_line(text: &str) -> String {
     text.replace(|c: char| c.is_control() || matches!(c, '\u{fffe}' | '\u{ffff}'), " ")
 }
 
-/// The text as a part of a file's name, with `-` for all that could lead elsewhere.
+/// Converts `text` to a safe part of a file name by truncating it and replacing every character
+/// other than letters, digits and `_` with `-`.
 #[must_use]
 pub fn file_name_part(text: &str) -> String {
     let plain = |c: char| if c.is_alphanumeric() || c == '_' { c } else { '-' };
     text.chars().map(plain).take(NAME_CHARS_MAX).collect()
 }
 
-/// A message for a terminal. A long line loses its middle, because the cause stands at its beginning
-/// and the remedy at its end. So does a message of many lines.
+/// Shortens a message for display in a terminal.
+///
+/// The middle of a long line, or of a message with many lines, is omitted, because the cause is
+/// stated at the beginning and the remedy at the end.
 pub fn abridged(message: impl Display) -> String {
     let message = message.to_string();
     let lines: Vec<&str> = message.split('\n').collect();

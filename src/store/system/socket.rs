@@ -1,10 +1,12 @@
-//! The UDP socket of a node or client: batches in and out, and an optional emulated network.
+//! The UDP socket of a node or client, with batched I/O and an optional emulated network.
 //!
-//! The socket uses segmentation and receive offload through `quinn-udp`. It handles only datagrams;
-//! the transport makes them reliable. Datagrams that the kernel does not accept yet wait in a
-//! bounded queue. If the queue is full, further ones are dropped and counted, as in a network, and
-//! the transport recovers. If a path refuses segmentation offload, datagrams are sent one by one.
-//! If it refuses their size, the transport makes shorter ones. Both are counted, and neither is an
+//! The socket uses segmentation offload and receive offload through `quinn-udp`. It handles only
+//! datagrams; reliability is provided by the transport layer. Datagrams that the kernel cannot
+//! accept yet wait in a bounded queue. When the queue is full, further datagrams are dropped and
+//! counted, and the transport recovers as it does from packet loss.
+//!
+//! If a network path does not support segmentation offload, datagrams are sent individually. If it
+//! rejects their size, the transport sends smaller ones. Both events are counted, and neither is an
 //! error.
 
 mod emulated;
@@ -37,12 +39,12 @@ const RECV_BUFFER_BYTES: usize = 65_536;
 /// Sizes of a socket's buffers and queue.
 #[derive(Clone, Debug, PartialEq, Eq)]
 pub struct SocketConfig {
-    /// Wanted kernel buffer per direction; the kernel may grant less.
+    /// The requested kernel buffer size per direction, in bytes. The kernel may grant less.
     pub kernel_buffer_bytes: usize,
-    /// Maximum bytes that wait for the kernel to accept them. Further datagrams are dropped.
+    /// The capacity of the send queue, in bytes. Further datagrams are dropped.
     pub max_send_queue_bytes: usize,
-    /// Maximum number of receive calls in one [`NodeSocket::recv_batch`]. Each further receive
-    /// buffer of the kernel adds one.
+    /// The maximum number of receive calls in one [`NodeSocket::recv_batch`]. The limit grows by
+    /// one for each additional kernel receive buffer.
     pub max_recv_rounds: usize,
 }
 
@@ -52,7 +54,7 @@ impl Default for SocketConfig {
     }
 }
 
-/// Why a socket could not be opened.
+/// The reason why a socket could not be opened.
 #[derive(Debug, thiserror::Error)]
 #[expect(missing_docs, reason = "the messages describe the variants and their fields")]
 pub enum SocketError {
@@ -64,27 +66,28 @@ pub enum SocketError {
     Open { address: SocketAddr, source: io::Error },
 }
 
-/// Counters since the start.
+/// The counters of a socket since it was opened.
 #[derive(Clone, Copy, Debug, Default, PartialEq, Eq)]
 pub struct SocketStats {
     /// Send calls.
     pub send_calls: u64,
-    /// Receive calls that returned something.
+    /// Receive calls that returned data.
     pub recv_calls: u64,
     /// Batches that had to wait for the kernel.
     pub sends_delayed: u64,
     /// Datagrams dropped because the queue was full.
     pub datagrams_dropped: u64,
-    /// Batches whose datagrams were sent one by one because offload was refused.
+    /// Batches that were sent as individual datagrams because segmentation offload failed.
     pub offload_refused: u64,
-    /// Sends that the system refused (size, unreachable, permission). Their datagrams count as
-    /// lost.
+    /// Sends that the operating system rejected (too large, unreachable or not permitted). Their
+    /// datagrams count as lost.
     pub send_errors: u64,
-    /// Errors on receiving, such as the ICMP message of a closed port, but not an empty socket.
+    /// Receive errors, such as an ICMP message about a closed port. An empty socket is not an
+    /// error.
     pub recv_errors: u64,
 }
 
-/// A bound UDP socket within a tokio runtime.
+/// A bound UDP socket in a Tokio runtime.
 #[derive(Debug)]
 pub struct NodeSocket {
     inputs: Inputs,
@@ -108,11 +111,13 @@ pub struct NodeSocket {
 }
 
 impl NodeSocket {
-    /// Binds `address`; port 0 stands for any free port. If `netem` is given, it handles all that
-    /// is sent. Must be called within a tokio runtime.
+    /// Binds a socket to `address`, where port 0 selects any free port.
+    ///
+    /// If `netem` is given, all outgoing datagrams pass through it. This function must be called
+    /// within a Tokio runtime.
     ///
     /// # Errors
-    /// [`SocketError`], which names the address.
+    /// Returns [`SocketError`] if the socket cannot be opened or bound.
     pub fn bind(
         address: SocketAddr,
         config: SocketConfig,
@@ -168,26 +173,28 @@ impl NodeSocket {
         Ok(())
     }
 
-    /// The bound address.
+    /// Returns the bound address.
     #[must_use]
     pub fn local_addr(&self) -> SocketAddr {
         self.local
     }
 
-    /// Gives each of `senders`, and nobody else, a receive buffer that others cannot fill.
+    /// Gives each of `senders`, and no other peer, a dedicated receive buffer that other peers
+    /// cannot fill.
     pub fn separate(&mut self, senders: &[SocketAddr]) {
         self.inputs.separate(senders);
     }
 
-    /// Spreads all other senders over several receive buffers, if the system grants only small ones.
+    /// Distributes all remaining senders over several receive buffers if the kernel grants smaller
+    /// buffers than requested.
     pub fn spread(&mut self) {
         self.inputs.spread();
     }
 
-    /// Waits until there is something to receive. Only one task may wait at a time.
+    /// Waits until data can be received. Only one task may wait at a time.
     ///
     /// # Errors
-    /// Only when the runtime shuts down.
+    /// Fails only when the runtime shuts down.
     pub async fn readable(&self) -> io::Result<()> {
         if self.unread.is_empty() {
             std::future::poll_fn(|context| self.inputs.poll_readable(context)).await
@@ -196,11 +203,13 @@ impl NodeSocket {
         }
     }
 
-    /// Waits until queued batches can be sent. Does not return if nothing is queued, or if the
-    /// system cannot watch the socket: the caller then tries again when its timer wakes it.
+    /// Waits until queued batches can be sent.
+    ///
+    /// The future never completes if the queue is empty or the socket cannot be polled. The caller
+    /// then retries when its timer fires.
     ///
     /// # Errors
-    /// Only when the runtime shuts down.
+    /// Fails only when the runtime shuts down.
     pub async fn writable(&self) -> io::Result<()> {
         if self.has_queued()
             && let Ok(socket) = watch(self.sender.as_fd(), Interest::WRITABLE)
@@ -210,14 +219,14 @@ impl NodeSocket {
         std::future::pending().await
     }
 
-    /// True when batches wait for [`Self::writable`].
+    /// Returns true if batches are waiting for [`Self::writable`].
     #[must_use]
     pub fn has_queued(&self) -> bool {
         !self.queue.is_empty()
     }
 
-    /// Passes the waiting datagrams to `f`, up to a bound, and returns their number. Does not
-    /// block.
+    /// Passes a bounded number of pending datagrams to `f` without blocking, and returns their
+    /// count.
     pub fn recv_batch(&mut self, mut f: impl FnMut(SocketAddr, &[u8])) -> usize {
         self.recv_while(|from, datagram| {
             f(from, datagram);
@@ -225,8 +234,10 @@ impl NodeSocket {
         })
     }
 
-    /// Like [`Self::recv_batch`], but ends with the train of datagrams in which `f` returned false.
-    /// The others stay for the next call.
+    /// Receives like [`Self::recv_batch`], but stops once `f` returns false.
+    ///
+    /// Datagrams that the kernel coalesced with the current one are still passed to `f`. All others
+    /// remain for the next call.
     pub fn recv_while(&mut self, mut f: impl FnMut(SocketAddr, &[u8]) -> bool) -> usize {
         let mut count = self.recv_from_kernel(&mut f);
         if let Some(clock) = self.emulated.as_ref().and_then(|emulated| emulated.clock) {
@@ -301,7 +312,8 @@ impl NodeSocket {
         })
     }
 
-    /// The bytes that may be sent now. Only a backlog of the emulated network card limits them.
+    /// Returns how many bytes may be sent now. Only a backlog at the emulated network interface
+    /// limits this.
     pub fn room(&mut self, now: Instant) -> CardRoom {
         match &mut self.emulated {
             Some(emulated) => emulated.netem.card_room(now, self.local),
@@ -318,7 +330,7 @@ impl NodeSocket {
         }
     }
 
-    /// Sends the datagrams whose time in the emulated network is over.
+    /// Sends the datagrams whose emulated delay has elapsed.
     pub fn deliver_due(&mut self, now: Instant) {
         let Some(emulated) = &mut self.emulated else { return };
         for transmit in emulated.release(now) {
@@ -326,13 +338,13 @@ impl NodeSocket {
         }
     }
 
-    /// When to call [`Self::deliver_due`].
+    /// Returns the time at which [`Self::deliver_due`] should next be called.
     #[must_use]
     pub fn poll_timeout(&self) -> Option<Instant> {
         self.emulated.as_ref()?.poll_timeout()
     }
 
-    /// The emulated network, to change it at run time or to read its counters.
+    /// Returns the emulated network, so that the caller can reconfigure it or read its counters.
     pub fn netem_mut(&mut self) -> Option<&mut Netem> {
         self.emulated.as_mut().map(|emulated| &mut emulated.netem)
     }
@@ -342,7 +354,7 @@ impl NodeSocket {
         self.emulated.as_ref()?.bytes_between_sites()
     }
 
-    /// Sends the queued datagrams, as far as the kernel accepts them.
+    /// Sends as many queued datagrams as the kernel accepts.
     pub fn flush(&mut self) {
         while let Some(mut transmit) = self.queue.pop_front() {
             self.queued_bytes -= transmit.contents.len();
@@ -355,7 +367,7 @@ impl NodeSocket {
         }
     }
 
-    /// Counters since the start.
+    /// Returns the counters of the socket.
     #[must_use]
     pub fn stats(&self) -> SocketStats {
         self.stats
@@ -440,14 +452,14 @@ impl NodeSocket {
         }
     }
 
-    /// The address and length of the next datagram that was too long for the network. The transport
-    /// then makes shorter ones.
+    /// Returns the destination and length of the next datagram that was too large for the network,
+    /// so that the transport can send smaller ones.
     pub fn take_refused(&mut self) -> Option<(SocketAddr, usize)> {
         self.refused.pop_front()
     }
 
-    /// Always `None`: the transport finds the size that each path takes, so every datagram can be
-    /// replaced by shorter ones.
+    /// Always returns `None`. The transport discovers the maximum datagram size of each path, so
+    /// every oversized datagram can be replaced by smaller ones.
     pub const fn take_too_large(&mut self) -> Option<(SocketAddr, usize)> {
         None
     }

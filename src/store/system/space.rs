@@ -18,11 +18,11 @@ pub(super) fn reserve(mut file: &File, bytes: u64) -> io::Result<()> {
     }
 }
 
-/// Bytes that an unprivileged process can still write below `directory`. Quotas of users and groups
-/// may allow less.
+/// Returns the number of bytes available to an unprivileged process on the file system of
+/// `directory`. User and group quotas may allow less.
 ///
 /// # Errors
-/// The error of the system for this directory.
+/// Fails if the file system cannot be queried.
 pub fn free_bytes(directory: &Path) -> io::Result<u64> {
     let space = statvfs(directory)?;
     Ok(space.f_bavail.saturating_mul(space.f_frsize))

@@ -1,9 +1,11 @@
-//! Converts the free-form tables of a cluster file to the settings of the layers they belong to.
+//! Parses the free-form tables of a cluster file into the settings of the corresponding layers.
 //!
-//! `[transport]` is a [`TransportConfig`], whose `cluster_id` is the cluster's, with the additional key
-//! `max_in_flight_bytes`. `[netem]` is a [`NetemConfig`] with the additional keys `model`,
-//! `client_link`, `sites`, `seed` and `allow_control`. `[storage]` has [`LogOptions`], the node's
-//! `reserve_bytes`, `direct_writes` and `sync_thread`, and `slow_syncs` for emulated slow disks.
+//! - `[transport]` is a [`TransportConfig`] with the additional key `max_in_flight_bytes`. Its
+//!   `cluster_id` is taken from the cluster.
+//! - `[netem]` is a [`NetemConfig`] with the additional keys `model`, `client_link`, `sites`,
+//!   `seed` and `allow_control`.
+//! - `[storage]` contains [`LogOptions`], the node settings `reserve_bytes`, `direct_writes` and
+//!   `sync_thread`, and `slow_syncs` for emulated slow disks.
 
 use super::keys::{KeyFileError, key_path, read_key_file};
 use super::names::look_up_member;
@@ -20,7 +22,7 @@ use std::net::SocketAddr;
 use std::path::Path;
 use thiserror::Error;
 
-/// A cluster file that cannot be used.
+/// An error from reading or validating a cluster file.
 #[derive(Debug, Error)]
 #[expect(missing_docs, reason = "the messages describe the variants and their fields")]
 pub enum ClusterFileError {
@@ -36,13 +38,13 @@ pub enum ClusterFileError {
     Keys(#[from] KeyFileError),
 }
 
-/// A table with invalid settings.
+/// An invalid setting in a table of the cluster file.
 #[derive(Debug, Error)]
 #[error("cluster file: [{table}]: {problem}")]
 pub struct TableError {
     /// Name of the table in the cluster file.
     pub table: &'static str,
-    /// The problem, and what would be valid.
+    /// A description of the problem and of the valid values.
     pub problem: String,
 }
 
@@ -60,10 +62,10 @@ impl TableError {
     }
 }
 
-/// Reads and checks a cluster file, tables and key file included.
+/// Reads and validates a cluster file, including its tables and its key file.
 ///
 /// # Errors
-/// [`ClusterFileError`], naming file and key.
+/// Returns a [`ClusterFileError`] that names the file and the invalid setting.
 pub fn read_cluster_file(path: &Path) -> Result<ClusterConfig, ClusterFileError> {
     let file = path.display().to_string();
     let text = text::read(path)
@@ -112,10 +114,10 @@ impl NodeTables {
     }
 }
 
-/// Checks the tables of a cluster.
+/// Validates the tables of a cluster configuration.
 ///
 /// # Errors
-/// [`TableError`] for the first that is wrong.
+/// Returns [`TableError`] for the first invalid table.
 pub fn check(cluster: &ClusterConfig) -> Result<(), TableError> {
     let first = &cluster.members[0];
     NodeTables::parse(cluster, first.id, first.address)?;
@@ -181,10 +183,10 @@ pub(crate) fn sync_thread(
     Ok(setting.fitted(cluster, others + 1, cores))
 }
 
-/// The emulated slow disks of a cluster; without delays if its file has no `slow_syncs`.
+/// Returns the settings for emulated slow disks, which add no delay if `slow_syncs` is not set.
 ///
 /// # Errors
-/// [`TableError`] for an unknown key or an impossible value.
+/// Returns [`TableError`] for an unknown key or an invalid value.
 pub fn slow_syncs(cluster: &ClusterConfig) -> Result<SlowSyncs, TableError> {
     let storage = cluster.tables.get("storage");
     let Some(table) = storage.and_then(|storage| storage.get(SLOW_SYNCS)) else {
@@ -205,15 +207,15 @@ pub fn slow_syncs(cluster: &ClusterConfig) -> Result<SlowSyncs, TableError> {
 /// the node's bandwidth, but are neither lost nor delayed.
 #[derive(Clone, Copy, Debug, Default, PartialEq)]
 pub struct EmulatedNetwork {
-    /// Datagrams lost per link and direction, in percent.
+    /// The packet loss per link and direction, in percent.
     pub loss_percent: f64,
-    /// One-way delay.
+    /// The one-way delay, in milliseconds.
     pub delay_ms: f64,
-    /// Maximum rate at which each node sends, in Mbit/s; 0 is no limit.
+    /// The outgoing bandwidth of each node, in Mbit/s; 0 means unlimited.
     pub rate_mbit: f64,
-    /// Size of the largest datagram; 0 keeps the transport's default.
+    /// The maximum datagram size, in bytes; 0 keeps the transport's default.
     pub datagram_bytes: u32,
-    /// Seed of the random losses.
+    /// The random seed for packet loss.
     pub seed: u64,
 }
 
@@ -266,10 +268,10 @@ pub fn set_netem(cluster: &mut ClusterConfig, network: &NetemConfig, seed: u64) 
     cluster.tables.insert("netem".to_owned(), toml::Value::Table(table));
 }
 
-/// The transport settings of every node and client of `cluster`.
+/// Returns the transport settings for all nodes and clients of `cluster`.
 ///
 /// # Errors
-/// [`TableError`] for an unknown key or an impossible value.
+/// Returns [`TableError`] for an unknown key or an invalid value.
 pub fn transport_config(cluster: &ClusterConfig) -> Result<TransportConfig, TableError> {
     let mut config: TransportConfig = parse(cluster, "transport", &[InFlightLimit::KEY])?;
     config.cluster_id = cluster.cluster;
@@ -300,10 +302,11 @@ pub fn transport_config(cluster: &ClusterConfig) -> Result<TransportConfig, Tabl
     Ok(config)
 }
 
-/// The emulated network that every node sends through, with its seed; `None` if there is no table.
+/// Returns the configuration and seed of the emulated network, or `None` if there is no `[netem]`
+/// table.
 ///
 /// # Errors
-/// [`TableError`] for an unknown key or an impossible value.
+/// Returns [`TableError`] for an unknown key or an invalid value.
 pub fn netem_config(cluster: &ClusterConfig) -> Result<Option<(NetemConfig, u64)>, TableError> {
     let Some(table) = cluster.tables.get("netem").and_then(toml::Value::as_table) else {
         return Ok(None);
@@ -321,10 +324,10 @@ pub(crate) fn topology(cluster: &ClusterConfig) -> Result<Topology, TableError> 
     Topology::of(cluster).map_err(|problem| TableError { table: "netem", problem })
 }
 
-/// True if clients may change the emulated network at run time.
+/// Returns whether clients may change the emulated network at run time.
 ///
 /// # Errors
-/// [`TableError`] if `allow_control` is neither true nor false.
+/// Returns [`TableError`] if `allow_control` is not a boolean.
 pub fn is_netem_control_allowed(cluster: &ClusterConfig) -> Result<bool, TableError> {
     Ok(flag(cluster, "netem", ALLOW_CONTROL)?.unwrap_or(false))
 }
@@ -346,7 +349,7 @@ fn flag(
     value.as_bool().map(Some).ok_or(TableError { table, problem })
 }
 
-/// Lets clients change the emulated network at run time.
+/// Allows clients to change the emulated network at run time.
 pub fn allow_netem_control(cluster: &mut ClusterConfig) {
     let netem = cluster.tables.entry("netem");
     let netem = netem.or_insert_with(|| toml::Value::Table(toml::Table::new()));
@@ -355,10 +358,10 @@ pub fn allow_netem_control(cluster: &mut ClusterConfig) {
     }
 }
 
-/// Free bytes below which a node refuses puts.
+/// Returns the free disk space, in bytes, below which a node rejects puts.
 ///
 /// # Errors
-/// [`TableError`] if `reserve_bytes` is not a whole number from 0 up.
+/// Returns [`TableError`] if `reserve_bytes` is not a non-negative integer.
 pub fn reserve_bytes(cluster: &ClusterConfig) -> Result<u64, TableError> {
     let Some(table) = cluster.tables.get("storage").and_then(toml::Value::as_table) else {
         return Ok(DEFAULT_RESERVE_BYTES);
@@ -405,7 +408,7 @@ fn natural(
 }
 
 const ALLOW_CONTROL: &str = "allow_control";
-/// The key of the `[storage]` table that lets large writes bypass the system's cache.
+/// The key in the `[storage]` table that allows large writes to bypass the page cache.
 pub const DIRECT_WRITES: &str = "direct_writes";
 /// The header of IPv6 is longer than that of IPv4 by these bytes.
 const IPV6_MORE_BYTES: usize = 20;

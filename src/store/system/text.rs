@@ -1,9 +1,9 @@
-//! Reads text files in the encodings in which users save them.
+//! Reads text files in the encodings that common editors produce.
 //!
-//! These are UTF-8 and UTF-16, each with or without a byte-order mark, as Notepad, PowerShell and
-//! spreadsheets save them. Line ends become `\n`. Other encodings are refused, except in property
-//! files, which Java reads as Latin-1. Text contains no NUL characters, so a zero byte in the first
-//! character identifies UTF-16 without a mark.
+//! UTF-8 and UTF-16 are accepted with or without a byte-order mark, which covers files saved by
+//! Notepad, PowerShell and spreadsheets. Line endings are normalised to `\n`. Other encodings are
+//! rejected, except in property files, which Java reads as Latin-1. Because text contains no NUL
+//! characters, a zero byte in the first character identifies UTF-16 without a byte-order mark.
 
 use super::quoting::abridged;
 use std::fs::File;
@@ -13,7 +13,8 @@ use std::path::Path;
 /// Reads a text file.
 ///
 /// # Errors
-/// Errors of reading the file, and [`io::ErrorKind::InvalidData`] with the encoding to save it in.
+/// Fails if the file cannot be read. An unsupported encoding causes [`io::ErrorKind::InvalidData`],
+/// with a message that names the encoding to use.
 pub fn read(path: &Path) -> io::Result<String> {
     let bytes = std::fs::read(path)?;
     decode(&bytes).ok_or_else(|| io::Error::new(io::ErrorKind::InvalidData, NO_TEXT))
@@ -22,7 +23,7 @@ pub fn read(path: &Path) -> io::Result<String> {
 /// Reads a property file. Text that is neither UTF-8 nor UTF-16 is read as Latin-1.
 ///
 /// # Errors
-/// Errors of reading the file, and [`io::ErrorKind::InvalidData`] for bytes that are no text.
+/// Fails if the file cannot be read, and with [`io::ErrorKind::InvalidData`] if it is not text.
 pub fn read_properties(path: &Path) -> io::Result<String> {
     decode_properties(&std::fs::read(path)?)
 }
@@ -37,11 +38,11 @@ pub fn decode_properties(bytes: &[u8]) -> io::Result<String> {
     }
 }
 
-/// Opens a text file that may be too long to be held in memory, for reading by lines. Only UTF-8 is
-/// streamed; files in other encodings are read as a whole.
+/// Opens a possibly very large text file for reading line by line. Only UTF-8 is streamed; a file
+/// in another encoding is loaded into memory.
 ///
 /// # Errors
-/// As [`read`].
+/// Fails in the same cases as [`read`].
 pub fn open_lines(path: &Path) -> io::Result<Box<dyn BufRead>> {
     let mut lines = BufReader::with_capacity(1 << 20, File::open(path)?);
     let start = lines.fill_buf()?;
@@ -59,7 +60,8 @@ pub fn open_lines(path: &Path) -> io::Result<Box<dyn BufRead>> {
     Ok(Box::new(lines))
 }
 
-/// The last lines of a process's output, for an error message; empty if the file cannot be read.
+/// Returns the last lines of a process's output file for use in an error message, or an empty
+/// string if the file cannot be read.
 #[must_use]
 pub fn last_lines(output: &Path) -> String {
     let bytes = std::fs::read(output).unwrap_or_default();

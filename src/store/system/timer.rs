@@ -1,7 +1,7 @@
-//! A timer with nanosecond precision.
+//! A timer with nanosecond resolution.
 //!
-//! Tokio's own timer counts in milliseconds. That is longer than a round trip, and would lengthen
-//! every emulated delay.
+//! Tokio's timer has a resolution of one millisecond, which is longer than a local round trip and
+//! would inflate every emulated delay.
 
 use rustix::time::{
     Itimerspec, TimerfdClockId, TimerfdFlags, TimerfdTimerFlags, Timespec, timerfd_create,
@@ -13,7 +13,7 @@ use std::time::{Duration, Instant};
 use tokio::io::Interest;
 use tokio::io::unix::{AsyncFd, AsyncFdReadyGuard};
 
-/// A timer that can be set again and again.
+/// A reusable timer.
 #[derive(Debug)]
 pub struct Timer {
     fd: AsyncFd<OwnedFd>,
@@ -21,18 +21,18 @@ pub struct Timer {
 }
 
 impl Timer {
-    /// A timer that is not set. Must be called within a tokio runtime.
+    /// Creates a disarmed timer. This function must be called within a Tokio runtime.
     ///
     /// # Errors
-    /// When the process has no file descriptor left.
+    /// Fails if the process has run out of file descriptors.
     pub fn new() -> io::Result<Self> {
         Ok(Self { fd: watch(timer_fd()?, Interest::READABLE)?, set_for: None })
     }
 
-    /// Waits until `deadline`, or forever without one. May return early.
+    /// Waits until `deadline`, or forever if it is `None`. The wait may end early.
     ///
     /// # Errors
-    /// When the system refuses to set the timer.
+    /// Fails if the timer cannot be armed.
     pub async fn wait(&mut self, deadline: Option<Instant>) -> io::Result<()> {
         let Some(deadline) = deadline else { return std::future::pending().await };
         let now = Instant::now();
@@ -68,19 +68,20 @@ async fn readable<F: AsRawFd>(fd: &AsyncFd<F>) -> io::Result<AsyncFdReadyGuard<'
     std::future::poll_fn(|context| fd.poll_read_ready(context)).await
 }
 
-/// A timer of the system, for threads without a runtime. It is readable once its time is up.
+/// Creates a timer file descriptor, for threads without a runtime. It becomes readable when the
+/// timer expires.
 ///
 /// # Errors
-/// When the process has no file descriptor left.
+/// Fails if the process has run out of file descriptors.
 pub fn timer_fd() -> io::Result<OwnedFd> {
     let flags = TimerfdFlags::NONBLOCK | TimerfdFlags::CLOEXEC;
     Ok(timerfd_create(TimerfdClockId::Monotonic, flags)?)
 }
 
-/// Sets a timer to expire after `left`. An earlier expiry no longer counts.
+/// Arms a timer to expire after `left`, discarding any earlier expiry.
 ///
 /// # Errors
-/// When the system refuses to set the timer.
+/// Fails if the timer cannot be armed.
 pub fn set_timer(fd: impl AsFd, left: Duration) -> io::Result<()> {
     let it_value = Timespec {
         tv_sec: i64::try_from(left.as_secs()).unwrap_or(i64::MAX),

@@ -8,7 +8,7 @@ use crate::metrics::latencies::HistogramError;
 use crate::metrics::measurement::Measurement;
 use thiserror::Error;
 
-/// Results that cannot be merged.
+/// The reason why results cannot be merged.
 #[derive(Debug, Error)]
 #[expect(missing_docs, reason = "the messages describe the variants and their fields")]
 pub enum MergeError {
@@ -16,7 +16,7 @@ pub enum MergeError {
     Nothing,
     #[error("result {index} differs from the first in its {what}: merge results of one run only")]
     Differs { index: usize, what: &'static str },
-    /// The numbers of one generator would count twice.
+    /// The measurements of one generator would be counted twice.
     #[error(
         "result {index} overlaps with result {other}: list every generator once, and do not list \
          a merged result together with its inputs"
@@ -27,7 +27,8 @@ pub enum MergeError {
 }
 
 impl MergeError {
-    /// The number of the refused result, counted from 1, if the error concerns a single result.
+    /// Returns the position of the rejected result, starting at 1, if the error concerns a single
+    /// result.
     pub const fn index(&self) -> Option<usize> {
         match self {
             Self::Differs { index, .. } | Self::Twice { index, .. } => Some(*index),
@@ -37,8 +38,10 @@ impl MergeError {
 }
 
 impl BenchReport {
-    /// Merges the results of several generators. Their windows should begin at the same time
-    /// (`--start-at`); otherwise, time series are shifted by whole points.
+    /// Merges the results of several generators.
+    ///
+    /// Their measurement windows should start at the same time (`--start-at`). Otherwise, the time
+    /// series are aligned by shifting them by whole intervals.
     pub fn merge(reports: &[Self]) -> Result<Self, MergeError> {
         let first = reports.first().ok_or(MergeError::Nothing)?;
         for (index, other) in reports.iter().enumerate() {

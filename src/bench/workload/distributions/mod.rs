@@ -14,7 +14,7 @@ use distkv_core::rng::Rng;
 use serde::{Deserialize, Serialize};
 use std::collections::VecDeque;
 
-/// Zipf-distributed ranks 0..items, θ = 0.99.
+/// YCSB's approximate Zipf distribution over the ranks `0..items`, with θ = 0.99.
 #[derive(Clone, Debug)]
 pub struct Zipfian {
     items: u64,
@@ -25,19 +25,19 @@ pub struct Zipfian {
 }
 
 impl Zipfian {
-    /// A distribution over the ranks 0..`items`. Computes ζ(items) in linear time.
+    /// Creates a distribution over the ranks `0..items`, computing ζ(items) in linear time.
     pub fn new(items: u64) -> Self {
         assert!(items > 0, "a Zipf distribution needs at least one item");
         Self::with_zeta(items, zeta(0, items, 0.0))
     }
 
-    /// A distribution over the ranks 0..`items` with a known ζ(items).
+    /// Creates a distribution over the ranks `0..items` from a precomputed ζ(items).
     pub fn with_zeta(items: u64, zeta: f64) -> Self {
         Self { items, items_at_first: items, zeta, eta: eta(items, zeta) }
     }
 
-    /// Raises the number of items as YCSB does: adds the missing terms of ζ, and updates η from ζ
-    /// alone.
+    /// Increases the number of items as YCSB does, by adding the missing terms of ζ and updating η
+    /// from ζ alone.
     pub fn grow(&mut self, items: u64) {
         if items > self.items {
             self.zeta = zeta(self.items, items, self.zeta);
@@ -46,7 +46,7 @@ impl Zipfian {
         }
     }
 
-    /// The next rank.
+    /// Draws a rank.
     pub fn next(&self, rng: &mut Rng) -> u64 {
         let u = rng.unit();
         let uz = u * self.zeta;
@@ -61,9 +61,12 @@ impl Zipfian {
     }
 }
 
-/// Exactly Zipf-distributed ranks 0..items, θ = 0.99, by rejection-inversion (Hörmann and
-/// Derflinger, 1996). Gray's formula gives 69.6 % to the top tenth of 1000 ranks, where θ = 0.99
-/// gives 68.5 %. Rejection-inversion needs no ζ, so it starts and grows at once.
+/// An exact Zipf distribution over the ranks `0..items`, with θ = 0.99.
+///
+/// It is sampled by rejection-inversion (Hörmann and Derflinger, 1996), which does not need ζ and
+/// can therefore be created and grown in constant time. For comparison, Gray's approximation
+/// assigns 69.6 % of the probability to the top tenth of 1,000 ranks, whereas the exact value is
+/// 68.5 %.
 #[derive(Clone, Debug)]
 pub struct TrueZipfian {
     items: u64,
@@ -73,7 +76,7 @@ pub struct TrueZipfian {
 }
 
 impl TrueZipfian {
-    /// Ranks 0..`items`.
+    /// Creates a distribution over the ranks `0..items`.
     pub fn new(items: u64) -> Self {
         assert!(items > 0, "a Zipf distribution needs at least one item");
         Self {
@@ -84,7 +87,7 @@ impl TrueZipfian {
         }
     }
 
-    /// Raises the number of items.
+    /// Increases the number of items.
     pub fn grow(&mut self, items: u64) {
         if items > self.items {
             self.items = items;
@@ -92,7 +95,7 @@ impl TrueZipfian {
         }
     }
 
-    /// The next rank.
+    /// Draws a rank.
     pub fn next(&self, rng: &mut Rng) -> u64 {
         loop {
             let u = self.integral_high + rng.unit() * (self.integral_low - self.integral_high);
@@ -110,10 +113,10 @@ impl TrueZipfian {
 #[derive(Clone, Debug)]
 #[expect(missing_docs, reason = "the names of the fields say what they are")]
 pub enum KeyChooser {
-    /// Uniform over `count` numbers from `low` on.
+    /// A uniform distribution over `count` record numbers, starting at `low`.
     Uniform { low: u64, count: u64 },
-    /// YCSB's `zipfian`: the frequent numbers are spread over `count` numbers from `low` on by a
-    /// hash.
+    /// YCSB's `zipfian` distribution, in which a hash scatters the popular records over `count`
+    /// record numbers, starting at `low`.
     Scrambled {
         low: u64,
         /// Number of records, including expected inserts, plus one, as in YCSB.
@@ -121,25 +124,25 @@ pub enum KeyChooser {
         /// A Zipf distribution over 10^10 items.
         zipf: Zipfian,
     },
-    /// A true Zipf distribution over the existing records, which grows with inserts; the lowest
-    /// number is the most frequent.
+    /// An exact Zipf distribution over the existing records, which grows with inserts. The lowest
+    /// record number is the most frequent.
     ZipfianTrue { low: u64, zipf: TrueZipfian },
     /// A Zipf distribution over the existing records; the newest is the most frequent.
     Latest { zipf: Zipfian },
-    /// A share of the requests goes to a share of the numbers.
+    /// A distribution that sends a given fraction of the requests to a hot set of records.
     Hotspot {
         low: u64,
-        /// Size of the hot set, which comes first.
+        /// The size of the hot set, which consists of the lowest record numbers.
         hot_count: u64,
         cold_count: u64,
-        /// Share of requests to the hot set, 0 to 1.
+        /// The fraction of requests that go to the hot set, from 0 to 1.
         hot_share: f64,
     },
-    /// In ascending order, repeatedly.
+    /// Repeated passes over the records in ascending order.
     Sequential {
         low: u64,
         count: u64,
-        /// The next number, counted from `low`.
+        /// The next record number, relative to `low`.
         next: u64,
     },
     /// Exponentially distributed distance from the newest record, at the rate
@@ -148,13 +151,13 @@ pub enum KeyChooser {
 }
 
 impl KeyChooser {
-    /// YCSB's `zipfian` distribution over `count` numbers from `low` on.
+    /// Creates YCSB's `zipfian` distribution over `count` record numbers, starting at `low`.
     pub fn scrambled(low: u64, count: u64) -> Self {
         Self::Scrambled { low, count, zipf: Zipfian::with_zeta(SCRAMBLED_ITEMS, SCRAMBLED_ZETA) }
     }
 
-    /// A hot spot in `count` numbers from `low` on: `hot_share` of the requests go to the first
-    /// `hot_fraction` of them.
+    /// Creates a hotspot distribution over `count` record numbers, starting at `low`. The first
+    /// `hot_fraction` of the records receive `hot_share` of the requests.
     pub fn hotspot(low: u64, count: u64, hot_fraction: f64, hot_share: f64) -> Self {
         let hot_count = floor(count as f64 * hot_fraction).min(count);
         // An empty set gets no requests; YCSB would divide by zero.
@@ -166,12 +169,13 @@ impl KeyChooser {
         Self::Hotspot { low, hot_count, cold_count: count - hot_count, hot_share }
     }
 
-    /// `percentile` percent of the requests go to the newest `range` records.
+    /// Creates an exponential distribution in which `percentile` percent of the requests go to the
+    /// newest `range` records.
     pub fn exponential(percentile: f64, range: f64) -> Self {
         Self::Exponential { gamma: -(1.0 - percentile / 100.0).ln() / range }
     }
 
-    /// The next key number, given the last acknowledged insert.
+    /// Draws a record number no greater than `last`, the last acknowledged insert.
     pub fn next(&mut self, last: u64, rng: &mut Rng) -> u64 {
         loop {
             // If the drawn record is not inserted yet, another one is drawn.
@@ -212,8 +216,8 @@ impl KeyChooser {
     }
 }
 
-/// Numbers inserts, and tracks the number up to which all inserts are acknowledged.
-/// Acknowledgements may arrive in any order.
+/// A counter that assigns record numbers to inserts and tracks the number up to which all inserts
+/// are acknowledged. Acknowledgements may arrive in any order.
 #[derive(Clone, Debug)]
 pub struct AcknowledgedCounter {
     start: u64,
@@ -225,27 +229,28 @@ pub struct AcknowledgedCounter {
 }
 
 impl AcknowledgedCounter {
-    /// Counts from `start` on, which is above 0. All lower numbers count as acknowledged.
+    /// Creates a counter that starts at `start`, which must be positive. All lower numbers count as
+    /// acknowledged.
     pub fn new(start: u64) -> Self {
         assert!(start > 0, "an acknowledged counter starts above 0");
         Self { start, next: start, floor: start, window: VecDeque::new() }
     }
 
-    /// The next number to insert. The memory grows with the outstanding inserts, which the caller
-    /// bounds.
+    /// Returns the next record number to insert. Memory usage grows with the number of inserts in
+    /// flight, which the caller must limit.
     pub fn issue(&mut self) -> u64 {
         self.window.push_back(false);
         self.next += 1;
         self.next - 1
     }
 
-    /// Number of inserts so far.
+    /// Returns the number of inserts issued so far.
     pub const fn issued(&self) -> u64 {
         self.next - self.start
     }
 
-    /// Notes that the insert of `number` ended. A failed one counts, too, as in YCSB, so that it
-    /// does not hold up all others.
+    /// Marks the insert of `number` as finished. As in YCSB, failed inserts are also acknowledged,
+    /// so that they do not block later ones.
     pub fn acknowledge(&mut self, number: u64) {
         let index = number.checked_sub(self.floor).and_then(|at| usize::try_from(at).ok());
         let slot = index.and_then(|at| self.window.get_mut(at));
@@ -257,17 +262,20 @@ impl AcknowledgedCounter {
         }
     }
 
-    /// The highest number up to which every insert is acknowledged.
+    /// Returns the highest number up to which every insert is acknowledged.
     pub const fn last(&self) -> u64 {
         self.floor - 1
     }
 }
 
-/// Lengths by published models of production loads: the shortest ones one by one, the rest by a
-/// generalized Pareto distribution, P(length > x) = (1 + shape·(x - location)/scale)^(-1/shape).
+/// A length distribution for published models of production workloads.
+///
+/// The shortest lengths have individual probabilities. The others follow a generalised Pareto
+/// distribution, P(length > x) = (1 + shape·(x - location)/scale)^(-1/shape).
 #[derive(Clone, Debug, PartialEq, Serialize, Deserialize)]
 pub struct ParetoLengths {
-    /// Probabilities of the lengths 0, 1, 2, …. The rest up to 1 belongs to the Pareto part.
+    /// The probabilities of the lengths 0, 1, 2 and so on. The remaining probability belongs to the
+    /// Pareto part.
     pub head: Vec<f64>,
     /// Lowest length of the Pareto part, in bytes.
     pub location: f64,
@@ -278,7 +286,7 @@ pub struct ParetoLengths {
 }
 
 impl ParetoLengths {
-    /// The next length, unbounded.
+    /// Draws a length, without an upper limit.
     pub fn next(&self, rng: &mut Rng) -> u64 {
         let mut drawn = rng.unit();
         for (length, share) in self.head.iter().enumerate() {
@@ -302,21 +310,22 @@ impl ParetoLengths {
 #[derive(Clone, Debug)]
 #[expect(missing_docs, reason = "the names of the fields say what they are")]
 pub enum Length {
-    /// Always the same.
+    /// A constant length.
     Constant(u64),
-    /// Uniform in low..=high.
+    /// A uniform distribution over `low..=high`.
     Uniform { low: u64, high: u64 },
-    /// Zipf from `low` on; short lengths are more frequent.
+    /// A Zipf distribution that starts at `low` and favours short lengths.
     Zipfian { low: u64, zipf: Zipfian },
-    /// By a histogram, as in YCSB: the first bucket whose running sum reaches the random number.
-    /// Bucket i gives (i + 1) * `block`, but the last bucket gives no more than the one before it.
+    /// A histogram, sampled as in YCSB: the first bucket whose cumulative weight reaches a random
+    /// number is selected. Bucket i yields `(i + 1) * block`, except that the last bucket yields
+    /// the same length as the one before it.
     Histogram {
-        /// Length per bucket.
+        /// The width of a bucket.
         block: u64,
-        /// Running sums of the weights; the last is their total, above 0.
+        /// The cumulative weights. The last element is the total, which must be positive.
         sums: Vec<u64>,
     },
-    /// By a published model, limited to low..=high.
+    /// A published Pareto model, clamped to `low..=high`.
     Pareto {
         lengths: ParetoLengths,
         /// The lower limit. Shorter lengths are raised to it.
@@ -327,12 +336,12 @@ pub enum Length {
 }
 
 impl Length {
-    /// Zipf over low..=high.
+    /// Creates a Zipf distribution over `low..=high`.
     pub fn zipfian(low: u64, high: u64) -> Self {
         Self::Zipfian { low, zipf: Zipfian::new(high - low + 1) }
     }
 
-    /// The next length.
+    /// Draws a length.
     pub fn next(&self, rng: &mut Rng) -> u64 {
         match self {
             Self::Constant(length) => *length,

@@ -6,16 +6,17 @@ use distkv_experiment::metric::Metric;
 use distkv_experiment::stats::median;
 use serde::Serialize;
 
-/// Resources that an operation takes, on all nodes together.
+/// The resources that one operation consumes, summed over all nodes.
 #[derive(Clone, Copy, Debug, PartialEq, Serialize)]
 pub struct Cost {
     /// CPU time in microseconds; NaN for a store that does not report it.
     pub cpu_us: f64,
     /// Bytes written to disk; NaN for a store that does not report them.
     pub written_bytes: f64,
-    /// Bytes sent; None for a store that does not report them.
+    /// Bytes sent; `None` for a store that does not report them.
     pub sent_bytes: Option<f64>,
-    /// Bytes of records on disk per live user byte, after the load.
+    /// The storage overhead after the load phase: bytes of records on disk per byte of live user
+    /// data.
     pub stored_per_byte: Option<f64>,
 }
 
@@ -46,8 +47,8 @@ impl Cost {
         })
     }
 
-    /// The median of each resource over several trials, unknown if it is unknown in one of them;
-    /// None without trials.
+    /// Returns the median of each resource over several trials, or `None` if `costs` is empty. A
+    /// resource that is unknown in any trial is unknown in the result.
     pub fn median(costs: &[Self]) -> Option<Self> {
         if costs.is_empty() {
             return None;

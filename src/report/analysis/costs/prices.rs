@@ -5,7 +5,7 @@ use crate::analysis::predictions::ClaimsFileError;
 use distkv_experiment::spec::BUILT_IN_PRICES;
 use serde::Deserialize;
 
-/// The contents of `prices.toml`.
+/// The resource prices in `prices.toml`.
 #[derive(Clone, Debug, PartialEq, Deserialize)]
 #[serde(deny_unknown_fields)]
 pub struct Prices {
@@ -13,23 +13,23 @@ pub struct Prices {
     pub currency: String,
     /// Provider and date of the prices.
     pub source: String,
-    /// Price of one core for an hour.
+    /// Price of one core-hour.
     pub cpu_hour: f64,
     /// Price of 10^9 bytes sent by a node.
     pub sent_gb: f64,
     /// Price of 10^9 bytes written to disk.
     pub written_gb: f64,
-    /// Price of 10^9 bytes on disk for a month.
+    /// Price of storing 10^9 bytes on disk for a month.
     pub stored_gb_month: f64,
 }
 
 impl Prices {
-    /// The prices that are built into the binary.
+    /// Returns the prices that are built into the binary.
     pub fn built_in() -> Result<Self, ClaimsFileError> {
         Self::parse("experiments/claims/prices.toml", BUILT_IN_PRICES)
     }
 
-    /// Reads the text of a file of prices.
+    /// Parses a price file. `file` identifies it in error messages.
     pub fn parse(file: &str, text: &str) -> Result<Self, ClaimsFileError> {
         let invalid = |reason| ClaimsFileError { file: file.to_owned(), reason };
         let prices: Self = toml::from_str(text).map_err(|error| invalid(error.to_string()))?;
@@ -46,7 +46,8 @@ impl Prices {
         Ok(prices)
     }
 
-    /// Price of a million operations; None if one of the resources is unknown.
+    /// Returns the price of one million operations, or `None` if the usage of any resource is
+    /// unknown.
     pub fn of_million(&self, cost: &Cost) -> Option<f64> {
         let gigabytes = |bytes: f64| bytes * 1e6 / 1e9;
         let cpu = cost.cpu_us / 3600.0 * self.cpu_hour;
@@ -56,7 +57,8 @@ impl Prices {
         if price.is_nan() { None } else { Some(price) }
     }
 
-    /// Price of 10^9 live user bytes on disk for a month; None if the bytes on disk are unknown.
+    /// Returns the price of storing 10^9 bytes of live user data for a month, or `None` if the
+    /// storage overhead is unknown.
     pub fn of_month(&self, cost: &Cost) -> Option<f64> {
         Some(cost.stored_per_byte? * self.stored_gb_month)
     }

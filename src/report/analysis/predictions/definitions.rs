@@ -10,96 +10,97 @@ use serde::{Deserialize, Serialize};
 use std::collections::BTreeMap;
 use thiserror::Error;
 
-/// The words that `claims.toml` has for a claim, beside those of its [`Claim`].
+/// The display texts that `claims.toml` defines for a prediction, in addition to its [`Claim`].
 #[derive(Clone, Debug, Default, Deserialize)]
 #[non_exhaustive]
 pub struct Wording {
-    /// The id of the claim.
+    /// The id of the prediction.
     pub id: String,
-    /// Its name for people.
+    /// The human-readable name of the prediction.
     pub name: Option<String>,
-    /// A sentence that tells what was measured, with `{}` in the place of the ratio.
+    /// The sentence that states the result, with `{}` as a placeholder for the ratio.
     pub answer: Option<String>,
 }
 
-/// The wordings of claims by their ids.
+/// The display texts of predictions, keyed by id.
 pub type Wordings = BTreeMap<String, Wording>;
 
 /// The values of the parameters that select a point.
 pub(super) type Select = BTreeMap<String, toml::Value>;
 
-/// The contents of `claims.toml`.
+/// The predictions and sanity checks in `claims.toml`.
 #[derive(Clone, Debug, Deserialize)]
 #[serde(deny_unknown_fields)]
 pub struct Claims {
-    /// The claims in the order of the file.
+    /// The predictions and sanity checks, in the order of the file.
     pub claims: Vec<Claim>,
 }
 
-/// A statement about an experiment, with the threshold that decides it.
+/// A prediction or sanity check: a statement about an experiment, with the threshold that decides
+/// it.
 #[derive(Clone, Debug, Deserialize)]
 #[serde(deny_unknown_fields)]
 pub struct Claim {
-    /// Identifier: `T1` from the thesis, `P1` from a paper.
+    /// The id, such as `T1` for a prediction from the thesis or `P1` for one from a paper.
     pub id: String,
-    /// The claim in words.
+    /// The statement of the prediction.
     pub claim: String,
-    /// Source of the claim.
+    /// The source of the prediction.
     pub source: String,
-    /// The experiment whose trials decide the claim.
+    /// The experiment whose trials decide the prediction.
     pub experiment: String,
     /// The metric that is compared.
     pub metric: Metric,
-    /// Parameters of both points.
+    /// The parameters that both points share.
     #[serde(default)]
     pub at: Select,
     /// Parameters of the point in the numerator.
     pub above: Select,
-    /// Parameters of the point in the denominator; None if the number itself is compared with the
-    /// threshold.
+    /// Parameters of the point in the denominator, or `None` if the metric itself is compared with
+    /// the threshold.
     #[serde(default)]
     pub below: Option<Select>,
     /// The side of the threshold on which the ratio must be.
     pub direction: Direction,
-    /// Threshold for the ratio (or the number).
+    /// The threshold for the ratio, or for the metric itself.
     pub threshold: f64,
-    /// True for a check, which is no finding: it states what the harness or the code must do, or
-    /// repeats another claim.
+    /// True for a sanity check, which is not reported as a finding. A sanity check states how the
+    /// harness or the implementation must behave, or repeats another prediction.
     #[serde(default)]
     pub check: bool,
-    /// The best ratio (or number) that arithmetic allows.
+    /// The analytical bound on the ratio, or on the metric itself.
     #[serde(default)]
     pub bound: Option<f64>,
 }
 
-/// The side of the threshold on which a claim holds.
+/// The side of the threshold on which a prediction holds.
 #[derive(Clone, Copy, Debug, PartialEq, Eq, Serialize, Deserialize)]
 #[serde(rename_all = "snake_case")]
 pub enum Direction {
-    /// The threshold or more.
+    /// At or above the threshold.
     AtLeast,
-    /// The threshold or less.
+    /// At or below the threshold.
     AtMost,
 }
 
-/// A file of claims, or the file of prices beside it, cannot be read.
+/// An error from reading a prediction file or a price file.
 #[derive(Debug, Error)]
 #[error("{file}: {reason}")]
 pub struct ClaimsFileError {
     /// Name of the file.
     pub file: String,
-    /// The problem and its place.
+    /// A description of the problem and its location.
     pub reason: String,
 }
 
 impl Claims {
-    /// The claims that are built into the program.
+    /// Returns the predictions that are built into the binary.
     pub fn built_in() -> Result<Self, ClaimsFileError> {
         let text = distkv_experiment::spec::BUILT_IN_CLAIMS;
         Self::parse("experiments/claims/claims.toml", text)
     }
 
-    /// Reads the text of a claims file.
+    /// Parses a prediction file. `file` identifies it in error messages.
     pub fn parse(file: &str, text: &str) -> Result<Self, ClaimsFileError> {
         let (claims, _) = Self::parse_named(file, text)?;
         Ok(claims)
@@ -111,8 +112,8 @@ impl Claims {
             .map_err(|error| ClaimsFileError { file: file.to_owned(), reason: error.to_string() })
     }
 
-    /// True if a claim needs this trial. Checks are simple enough to need only the first
-    /// `CHECK_REPEATS` repeats of each point.
+    /// Returns true if a prediction or sanity check needs this trial. Sanity checks need only the
+    /// first `CHECK_REPEATS` repetitions of each point.
     pub fn need(&self, trial: &PlannedTrial) -> bool {
         self.claims.iter().any(|claim| {
             let is_wanted = !claim.check || trial.repeat < CHECK_REPEATS;

@@ -53,21 +53,21 @@ pub struct Prediction {
     pub further_pairs: Option<FurtherPairs>,
 }
 
-/// How a claim has ended, in the order of a tally.
+/// The outcome of a prediction. The variants are in the order in which summaries count them.
 #[derive(Clone, Copy, Debug, PartialEq, Eq, PartialOrd, Ord, Serialize, Deserialize)]
 #[serde(rename_all = "snake_case")]
 #[non_exhaustive]
 pub enum Outcome {
-    /// The ratio is significantly on the claimed side of the threshold.
+    /// The ratio is significantly on the predicted side of the threshold.
     Holds,
-    /// The claim holds, and the ratio is within a tenth of the best that arithmetic allows.
+    /// The prediction holds, and the ratio is within 10 % of its analytical bound.
     ReachesItsBound,
-    /// The ratio is significantly on the other side.
+    /// The prediction fails: the ratio is significantly on the other side of the threshold.
     DoesNotHold,
-    /// The interval includes the threshold, and has the wanted precision. The verdict is
-    /// "undecided".
+    /// The confidence interval has reached the target precision but still contains the threshold.
+    /// The verdict is "undecided".
     NearThreshold,
-    /// The trials so far give no answer.
+    /// The trials so far are inconclusive.
     Undecided,
 }
 

@@ -30,11 +30,14 @@ enum Outlook {
     Empty(Problem),
 }
 
-/// Tries the figures of `planned` before its first trial. `file` is the same experiment without a
-/// profile or `--set`. Returns notices about figures that will be missing or incomplete.
+/// Checks the figures of `planned` before any trial runs, and returns a notice for each figure that
+/// will be missing or incomplete.
+///
+/// `file` is the same experiment without a profile or `--set` applied.
 ///
 /// # Errors
-/// [`FigureError::Draw`] for a figure that mixes trials, or that no profile of its file can draw.
+/// Returns [`FigureError::Draw`] if a figure would mix trials of different configurations, or if it
+/// cannot be drawn under any profile of its file.
 pub fn check_plan(planned: &Experiment, file: &Experiment) -> Result<Vec<String>, FigureError> {
     check_plan_with_panels(planned, file, None)
 }

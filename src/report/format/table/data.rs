@@ -5,7 +5,8 @@ use distkv_experiment::trials_csv::csv_text;
 use serde_json::{Map, Value, json};
 
 impl Table {
-    /// The table as CSV, with fields quoted where needed. No text starts like a formula.
+    /// Formats the table as CSV. Fields are quoted where necessary, and text is escaped so that a
+    /// spreadsheet does not interpret it as a formula.
     pub fn csv(&self) -> String {
         let exported = self.columns.iter().filter(|column| column.is_exported());
         let names: Vec<String> = exported.map(|column| csv_text(&column.name)).collect();

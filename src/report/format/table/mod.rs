@@ -15,7 +15,7 @@ pub use text::TERMINAL_WIDTH;
 use super::{Bounded, number_text};
 use serde_json::Value;
 
-/// The plotted numbers.
+/// A table of results, such as the data of a figure.
 #[derive(Clone, Debug, PartialEq)]
 pub struct Table {
     /// Names and headings of the columns.
@@ -24,25 +24,25 @@ pub struct Table {
     pub rows: Vec<Vec<Field>>,
 }
 
-/// A column, for programs, for people, or for both.
+/// A column, which may appear in machine-readable output, in human-readable output, or in both.
 #[derive(Clone, Debug, PartialEq, Eq)]
 pub struct Column {
-    /// Name in CSV, with the unit; empty if the column is for people alone.
+    /// The name in CSV, including the unit. Empty if the column is not exported.
     pub name: String,
-    /// Heading for people; empty if the column is for programs alone.
+    /// The heading in human-readable output. Empty if the column is only exported.
     pub heading: String,
 }
 
-/// The content of a cell of a table.
+/// The content of a table cell.
 #[derive(Clone, Debug, PartialEq)]
 pub enum Field {
-    /// A text that programs and people read alike.
+    /// Text that is the same in all output formats.
     Text(String),
-    /// A number, which is rounded for people.
+    /// A number, which is rounded in human-readable output.
     Number(f64),
-    /// A value for programs, and its text for people.
+    /// A machine-readable value and its display text.
     Named(Value, String),
-    /// No value, such as an end of the interval of a single trial.
+    /// A missing value, such as a confidence limit for a single trial.
     Empty,
 }
 
@@ -76,7 +76,7 @@ impl Table {
         }
     }
 
-    /// The headings and rows that people read.
+    /// Returns the headings and rows of the columns that appear in human-readable output.
     pub fn read_by_people(&self) -> (Vec<&str>, Vec<Vec<&Field>>) {
         let visible = self.columns.iter().filter(|column| column.is_visible());
         let headings = visible.map(|column| column.heading.as_str()).collect();
@@ -153,7 +153,7 @@ impl Field {
         }
     }
 
-    /// The field as people read it.
+    /// Returns the display text of the field.
     pub fn text(&self) -> String {
         match self {
             Self::Text(text) | Self::Named(_, text) => text.clone(),

@@ -1,6 +1,7 @@
-//! The data of a figure: results are selected, grouped, estimated, and compared with the baseline.
+//! The data of a figure, obtained by selecting and grouping results, computing estimates, and
+//! comparing them with the baseline.
 //!
-//! Invalid trials are left out and counted. Simulated trials form series of their own.
+//! Invalid trials are excluded and counted. Simulated trials form separate series.
 
 mod plots;
 mod surface;
@@ -30,27 +31,27 @@ use serde_json::Value;
 use std::cmp::Ordering;
 use std::collections::{BTreeMap, BTreeSet};
 
-/// The note at a point above [`ERROR_SHARE_BOUND`].
+/// The note on a point whose error rate exceeds [`ERROR_SHARE_BOUND`].
 pub const ERRORS: &str = Note::ERRORS.key();
-/// The note that older versions gave a percentile of too few operations.
+/// The note that older versions attached to a percentile based on too few operations.
 pub const GREATEST: &str = "of few operations: the slowest one";
-/// The note at a point whose trials all gave the same number.
+/// The note on a point whose trials all produced the same value.
 pub const EXACT: &str = Note::DETERMINISTIC.key();
-/// The remark on trials that were measured side by side with those that they are compared with.
+/// The remark on trials that were interleaved with the trials they are compared with.
 pub const IN_TURNS: &str = Note::INTERLEAVED.key();
 
-/// A result with its parameters by name.
+/// A trial result whose parameters can be looked up by name.
 #[derive(Clone, Debug)]
 pub struct Row<'a> {
-    /// The trial that was measured there.
+    /// The result of the trial.
     pub result: &'a TrialResult,
     trial: Trial,
 }
 
-/// All data of one figure.
+/// The complete data of one figure.
 #[derive(Clone, Debug)]
 pub struct FigureData {
-    /// File name without its ending.
+    /// The file name without its extension.
     pub id: String,
     /// Experiment that the figure belongs to.
     pub experiment: String,
@@ -60,44 +61,46 @@ pub struct FigureData {
     pub metric: Metric,
     /// The plotted data.
     pub plot: Plot,
-    /// Name of the baseline, which ratios refer to.
+    /// The name of the baseline to which the ratios refer.
     pub baseline: Option<String>,
     /// Ratios to the baseline.
     pub ratios: Vec<Ratio>,
-    /// How the numbers were produced.
+    /// The provenance of the data.
     pub origin: Origin,
-    /// Trials left out as invalid.
+    /// The number of invalid trials that were excluded.
     pub invalid_count: usize,
-    /// Places without a valid trial, such as `redis at c`.
+    /// The positions that have no valid trial, such as `redis at c`.
     pub absent: Vec<String>,
-    /// The parameters behind the names of the series.
+    /// The parameters that define each series.
     pub keys: Vec<SeriesKey>,
-    /// The values behind the texts on the axes: x, then y if it is a parameter too. The parameters
-    /// of the set-up follow, each with its one value, and any `tolerance` of the experiment. If the
-    /// baselines have several sizes, the last entry has the key `baselines`, and their numbers of
-    /// nodes by what they are compared with.
+    /// The parameter values that correspond to the axis labels.
+    ///
+    /// The first entry is the x axis, followed by the y axis if it is also a parameter. Next come
+    /// the parameters of the setup, each with its single value, and the experiment's `tolerance`,
+    /// if any. If the baselines differ in size, a final entry with the key `baselines` gives the
+    /// number of nodes of the baseline for each compared system.
     pub axes: Vec<AxisValues>,
-    /// Adjustments from the block of the figure in the experiment file.
+    /// The customisations from the figure's table in the experiment file.
     pub adjusted: Adjusted,
 }
 
-/// The parameters behind the name of a series.
+/// The parameters that define a series.
 #[derive(Clone, Debug)]
 pub struct SeriesKey {
     /// Name in the legend.
     pub name: String,
     /// True for a simulated series.
     pub simulated: bool,
-    /// Parameters by name, the same for all series of a figure.
+    /// The parameter names and values. All series of a figure list the same names.
     pub parameters: Vec<(String, Value)>,
 }
 
 /// The values of a parameter along an axis.
 #[derive(Clone, Debug)]
 pub struct AxisValues {
-    /// The parameter; empty when the kind of figure has none.
+    /// The name of the parameter, or an empty string if this kind of figure has none.
     pub key: String,
-    /// The text for people, and the value.
+    /// The label and the value at each position.
     pub values: Vec<(String, Value)>,
 }
 
@@ -106,15 +109,15 @@ pub struct AxisValues {
 pub enum Plot {
     /// Points, drawn as lines or bars.
     Points(Points),
-    /// Bars made of parts.
+    /// Stacked bars.
     Stacked(StackedBars),
-    /// Values over the time of the run.
+    /// Values over the course of the run.
     Timeline(Vec<Timeline>),
     /// Cumulative distributions.
     Distributions(Vec<Distribution>),
     /// A ratio over two parameters.
     Surface(Surface),
-    /// One panel for each value of a parameter, under one legend; never empty.
+    /// One panel per value of a parameter, with a shared legend. The list is never empty.
     Facets(Vec<Facet>),
 }
 
@@ -123,7 +126,7 @@ pub enum Plot {
 pub struct Ratio {
     /// The series that is compared with the baseline.
     pub series: String,
-    /// Position on the x axis: the number, or the index of a name.
+    /// The position on the x axis: a numeric value, or the index of a category.
     pub x: f64,
     /// The value of x as text.
     pub x_text: String,
@@ -131,44 +134,44 @@ pub struct Ratio {
     pub ratio: Estimate,
 }
 
-/// How the numbers of a figure were produced.
+/// The provenance of the data in a figure.
 #[derive(Clone, Debug, Default, PartialEq, Eq)]
 pub struct Origin {
-    /// Fewest trials of a point.
+    /// The minimum number of trials per point.
     pub trials_min: usize,
-    /// Most trials of a point.
+    /// The maximum number of trials per point.
     pub trials_max: usize,
     /// True if some measured trials had all nodes on one machine.
     pub shared_machine: bool,
-    /// Numbers of machines, of trials with nodes on several machines.
+    /// The machine counts of the trials whose nodes ran on several machines.
     pub machines: BTreeSet<usize>,
     /// True if some trials were simulated.
     pub simulated: bool,
-    /// Number of builds of the program that ran the trials, told apart by their source.
+    /// The number of distinct builds that ran the trials, distinguished by their sources.
     pub builds: usize,
-    /// Durability modes of the trials; empty for trials of codecs.
+    /// The durability modes of the trials. Empty for codec benchmarks.
     pub durability: BTreeSet<String>,
     /// Remarks on trials, with the number of trials for each.
     pub remarks: BTreeMap<&'static str, usize>,
 }
 
 impl<'a> Row<'a> {
-    /// The row of a result.
+    /// Creates the row for a result.
     pub fn of(result: &'a TrialResult) -> Self {
         Self { result, trial: Trial::new(result.clone()) }
     }
 
-    /// A parameter's value; null when there is none of that name.
+    /// Returns the value of a parameter, or null if there is no such parameter.
     pub fn parameter(&self, key: &str) -> &Value {
         self.trial.value(key)
     }
 }
 
 impl FigureData {
-    /// The data that `spec` plots from `rows`; None if no result has any.
+    /// Returns the data that `spec` plots from `rows`, or `None` if no result contributes any.
     ///
     /// # Errors
-    /// Two results have the same point and repeat, but other parameters.
+    /// Fails if two results map to the same point and repetition but have different parameters.
     pub fn of(
         experiment: &Experiment,
         spec: &FigureSpec,
@@ -177,7 +180,7 @@ impl FigureData {
         Ok(build_one(experiment, spec, &trials(rows))?.as_ref().map(Self::from_figure))
     }
 
-    /// The parameters that all its trials have in common, in words.
+    /// Returns descriptions of the parameters that all trials of the figure share.
     pub fn set_up(&self) -> Vec<&str> {
         let is_surface = matches!(super::caption::panels(self)[0].plot, Plot::Surface(_));
         self.axes
@@ -188,7 +191,7 @@ impl FigureData {
             .collect()
     }
 
-    /// Names of the series in the order of the legend, without theoretical lines.
+    /// Returns the names of the series in legend order, excluding analytical bounds.
     pub fn series_names(&self) -> Vec<&str> {
         match &self.plot {
             Plot::Points(points) => points.series.iter().map(|line| line.name.as_str()).collect(),
@@ -210,7 +213,8 @@ impl FigureData {
 }
 
 impl SeriesKey {
-    /// The name as experiment files have it: the values of the parameters, or else the legend's.
+    /// Returns the name by which experiment files refer to the series: its parameter values, or its
+    /// legend name if it has none.
     pub fn written(&self) -> String {
         let parameters: ParameterList = self.parameters.iter().cloned().collect();
         let written = parameters.written();
@@ -219,8 +223,8 @@ impl SeriesKey {
 }
 
 impl Ratio {
-    /// The side of 1 on which the whole interval lies; `Equal` if the interval includes 1. None if
-    /// there is no interval.
+    /// Compares the confidence interval with 1. Returns `Equal` if the interval contains 1, and
+    /// `None` if there is no interval.
     pub fn side(&self) -> Option<Ordering> {
         let (low, high) = self.ratio.low.zip(self.ratio.high)?;
         Some(if low > 1.0 {
@@ -233,8 +237,8 @@ impl Ratio {
     }
 }
 
-/// Messages about all that a figure asks for and the results do not have: values, names, its metric
-/// and baselines. Empty if the experiment has no trials at all.
+/// Returns a message for each value, name, metric or baseline that the figure requires but the
+/// results lack. The list is empty if the experiment has no trials.
 pub fn unmatched(experiment: &Experiment, spec: &FigureSpec, rows: &[Row<'_>]) -> Vec<String> {
     let problems = diagnostics::problems(experiment, spec, &trials(rows));
     problems.iter().map(ToString::to_string).collect()

@@ -6,22 +6,22 @@ use distkv_experiment::metric::Unit;
 use distkv_experiment::stats::Estimate;
 use serde_json::Value;
 
-/// Points over x.
+/// The data of a line plot or bar chart.
 #[derive(Clone, Debug)]
 #[expect(missing_docs, reason = "the names of the fields say what they are")]
 pub struct Points {
     /// Parameter on the x axis.
     pub x_key: String,
     pub x_label: String,
-    /// Texts of the x positions; None if x is a number and the points are not bars.
+    /// The labels of the x positions, or `None` for a line plot with a numeric x axis.
     pub categories: Option<Vec<String>>,
     pub as_bars: bool,
     pub series: Vec<Series>,
-    /// Theoretical lines.
+    /// The analytical bounds.
     pub bounds: Vec<Bound>,
 }
 
-/// The points that share an entry of the legend.
+/// The points that share one legend entry.
 #[derive(Clone, Debug)]
 #[expect(missing_docs, reason = "the names of the fields say what they are")]
 pub struct Series {
@@ -30,72 +30,73 @@ pub struct Series {
     pub points: Vec<Point>,
 }
 
-/// The trials of a series at one value of x.
+/// The estimate for one series at one value of x.
 #[derive(Clone, Debug)]
 pub struct Point {
-    /// Position: the number, or the index of the category.
+    /// The position on the x axis: a numeric value, or the index of a category.
     pub x: f64,
     /// The value of x as text, as in the table.
     pub x_text: String,
-    /// Estimate and interval.
+    /// The estimate with its confidence interval.
     pub y: Estimate,
-    /// True if errors are above the bound, if the load was not served in full, or if a simulated
-    /// number is no prediction.
+    /// True if the point is drawn hollow to mark a caveat, for example because the error rate is
+    /// too high, the offered load was not fully served, or a simulated value is not predictive.
     pub hollow: bool,
     /// Notes on the point for the reader.
     pub notes: Vec<&'static str>,
 }
 
-/// Bars made of parts.
+/// The data of a stacked bar chart.
 #[derive(Clone, Debug)]
 pub struct StackedBars {
     /// Label of the x axis.
     pub x_label: String,
-    /// Name of the sum of all parts.
+    /// The name of the total of all components.
     pub y_what: String,
-    /// The unit of all parts.
+    /// The unit of all components.
     pub unit: String,
     pub(in crate::old_names) unit_of_parts: Unit,
-    /// Name of the sum of all parts, with the unit.
+    /// The name of the total, including the unit.
     pub y_label: String,
-    /// Texts of the x positions.
+    /// The labels of the x positions.
     pub categories: Vec<String>,
     /// Names of the bars at each x.
     pub bars: Vec<String>,
-    /// The parts from the axis upwards.
+    /// The components, from bottom to top.
     pub parts: Vec<BarPart>,
-    /// The bars by category, then by name.
+    /// The bars, ordered by category and then by name.
     pub stacks: Vec<Stack>,
 }
 
-/// A part of stacked bars.
+/// A component of a stacked bar chart.
 #[derive(Clone, Debug)]
 pub struct BarPart {
     /// Name in the legend.
     pub name: String,
 }
 
-/// A bar that is made of parts, one above the other.
+/// One stacked bar.
 #[derive(Clone, Debug)]
 pub struct Stack {
     /// Index into [`StackedBars::categories`].
     pub category: usize,
     /// Index into [`StackedBars::bars`].
     pub bar: usize,
-    /// Estimate of each part; None when it was not measured.
+    /// The estimate of each component, or `None` if it was not measured.
     pub parts: Vec<Option<Estimate>>,
-    /// Estimate of the sum of all parts.
+    /// The estimate of the total of all components.
     pub total: Estimate,
 }
 
-/// One series over the time of the run.
+/// One series over the course of the run.
 #[derive(Clone, Debug)]
 #[expect(missing_docs, reason = "the names of the fields say what they are")]
 pub struct Timeline {
     pub name: String,
     pub simulated: bool,
     pub points: Vec<TimelineEstimate>,
-    /// Events as (seconds, name) in order; medians over trials that had the same events.
+    /// The events in order, as (seconds, name). Each time is the median over the trials that had
+    /// the same events.
     pub events: Vec<(f64, String)>,
 }
 
@@ -106,14 +107,14 @@ pub struct Distribution {
     pub name: String,
     /// True for simulated trials.
     pub simulated: bool,
-    /// All samples of all trials, sorted; never empty. Of latencies, these are equally spaced
-    /// quantiles of all trials' histograms together.
+    /// The sorted samples of all trials; never empty. For latencies, these are equally spaced
+    /// quantiles of the merged histogram of all trials.
     pub values: Vec<f64>,
-    /// Median of the samples, with its interval.
+    /// The median of the samples, with its confidence interval.
     pub median: Estimate,
 }
 
-/// One of several panels.
+/// One panel of a multi-panel figure.
 #[derive(Clone, Debug)]
 #[expect(missing_docs, reason = "the names of the fields say what they are")]
 pub struct Facet {
@@ -123,14 +124,15 @@ pub struct Facet {
 }
 
 impl StackedBars {
-    /// The unit of all parts, whose symbol is the field `unit`.
+    /// Returns the unit of all components. The field `unit` holds its symbol.
     pub const fn unit_kind(&self) -> Unit {
         self.unit_of_parts
     }
 }
 
 impl Distribution {
-    /// The least value with at least this share of samples at or below it.
+    /// Returns the smallest value such that at least the fraction `share` of the samples is less
+    /// than or equal to it.
     pub fn quantile(&self, share: f64) -> f64 {
         crate::figures::quantile(&self.values, share)
     }

@@ -2,8 +2,8 @@
 
 use super::Cell;
 
-/// A ratio over two parameters. Both parameters are above 0, so that logarithms can be
-/// interpolated.
+/// A ratio as a function of two parameters. Both parameters are positive, so that they can be
+/// interpolated logarithmically.
 #[derive(Clone, Debug)]
 #[expect(missing_docs, reason = "the names of the fields say what they are")]
 pub struct Surface {
@@ -12,14 +12,14 @@ pub struct Surface {
     pub simulated: bool,
     pub x_label: String,
     pub y_label: String,
-    /// (value, text), ascending.
+    /// The values and labels of the x axis, in ascending order.
     pub xs: Vec<(f64, String)>,
-    /// (value, text), ascending.
+    /// The values and labels of the y axis, in ascending order.
     pub ys: Vec<(f64, String)>,
     pub cells: Vec<Cell>,
 }
 
-/// The median, or an end of the interval.
+/// A choice between the median and the limits of its confidence interval.
 #[derive(Clone, Copy, Debug, PartialEq, Eq)]
 #[expect(missing_docs, reason = "the names say what they are")]
 pub enum Level {
@@ -29,7 +29,8 @@ pub enum Level {
 }
 
 impl Surface {
-    /// The ratio at a measured place; the median if there is no interval.
+    /// Returns the ratio at a measured grid point. Falls back to the median if there is no
+    /// confidence interval.
     pub fn at(&self, x: usize, y: usize, level: Level) -> Option<f64> {
         let ratio = self.cells.iter().find(|cell| cell.x == x && cell.y == y)?.ratio;
         let end = match level {
@@ -40,8 +41,8 @@ impl Surface {
         Some(end.unwrap_or(ratio.value()))
     }
 
-    /// The logarithm of the ratio between measured places, by bilinear interpolation over the
-    /// indices. None outside a square of four measured places.
+    /// Returns the logarithm of the ratio between grid points, interpolated bilinearly over the
+    /// indices. Returns `None` unless all four surrounding points were measured.
     pub fn log_ratio(&self, x: f64, y: f64, level: Level) -> Option<f64> {
         let left = lower_corner(x, self.xs.len())?;
         let below = lower_corner(y, self.ys.len())?;
@@ -55,13 +56,13 @@ impl Surface {
         Some(along_x(below)? * (1.0 - upper_share) + along_x(below + 1)? * upper_share)
     }
 
-    /// True if all measured medians are above 1, or none is.
+    /// Returns true if either all or none of the measured medians are above 1.
     pub fn is_on_one_side(&self) -> bool {
         crate::figures::are_on_one_side(&self.cells)
     }
 
-    /// The places where the median of the ratio passes 1 along x, for each measured y: (x value, y
-    /// text), by linear interpolation of logarithms.
+    /// Returns the break-even points, at which the median ratio crosses 1 along x, for each
+    /// measured y. Each is a pair of an x value, interpolated logarithmically, and a y label.
     pub fn crossings(&self) -> Vec<(f64, String)> {
         let mut crossings = Vec::new();
         for (y, (_, y_text)) in self.ys.iter().enumerate() {

@@ -28,7 +28,7 @@ const STYLE: &str = include_str!("page.css");
 const SCRIPT: &str = include_str!("page.js");
 const PHONE_WIDTH_CM: f64 = 10.0;
 
-/// The page cannot be written.
+/// An error from writing `report.html`.
 #[derive(Debug, Error)]
 #[expect(missing_docs, reason = "the messages describe the variants and their fields")]
 pub enum PageError {

@@ -39,11 +39,11 @@ const WIDTH_LIMIT: &str = "\\makeatletter\n\
 /// The number of figures after which LaTeX must place all waiting figures and tables.
 const FIGURES_PER_PAGE: usize = 2;
 
-/// The paper cannot be written.
+/// An error from writing the directory `paper/`.
 #[derive(Debug, Error)]
 #[expect(missing_docs, reason = "the messages describe the variants and their fields")]
 pub enum PaperError {
-    /// Never returned, because every build draws PDFs.
+    /// Never returned, because every build supports PDF output.
     #[error("this program draws no PDFs")]
     NoPdf,
     #[error(transparent)]

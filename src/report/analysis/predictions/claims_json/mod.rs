@@ -18,7 +18,7 @@ use thiserror::Error;
 /// The name of the file in the folder of a run.
 pub const FILE_NAME: &str = "claims.json";
 
-/// `claims.json` cannot be shown.
+/// An error from parsing `claims.json`.
 #[derive(Debug, Error)]
 #[error("claims.json: {0}; run 'distkv claims' again, or remove the file")]
 pub struct ClaimsError(String);

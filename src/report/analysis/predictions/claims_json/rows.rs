@@ -3,90 +3,93 @@
 use crate::analysis::predictions::Outcome;
 use serde::{Deserialize, Serialize};
 
-/// Outcome of a claim, in the order of a tally.
+/// The verdict on a prediction. The variants are in the order in which summaries count them.
 #[derive(Clone, Copy, Debug, PartialEq, Eq, PartialOrd, Ord, Serialize, Deserialize)]
 #[serde(rename_all = "snake_case")]
 pub enum Verdict {
-    /// The ratio is significantly on the claimed side of the threshold.
+    /// The ratio is significantly on the predicted side of the threshold.
     Holds,
-    /// The claim holds, and the ratio is within a tenth of the best that arithmetic allows.
+    /// The prediction holds, and the ratio is within 10 % of its analytical bound.
     ReachesItsBound,
-    /// The ratio is significantly on the other side.
+    /// The prediction fails: the ratio is significantly on the other side of the threshold.
     DoesNotHold,
-    /// The ratio is not significantly on either side.
+    /// The ratio does not differ significantly from the threshold.
     Undecided,
 }
 
-/// A claim with its verdict, as in `claims.json`.
+/// A prediction with its verdict, as stored in `claims.json`.
 #[derive(Clone, Debug, PartialEq, Serialize, Deserialize)]
 pub struct Decided {
-    /// Identifier of the claim.
+    /// The id of the prediction.
     pub id: String,
-    /// The claim in words.
+    /// The statement of the prediction.
     pub claim: String,
-    /// Source of the claim.
+    /// The source of the prediction.
     pub source: String,
-    /// The experiment whose trials decide the claim.
+    /// The experiment whose trials decide the prediction.
     pub experiment: String,
-    /// Whether it holds, by the corrected interval.
+    /// The verdict, based on the corrected confidence interval.
     pub verdict: Verdict,
-    /// True for a check, which is no finding.
+    /// True for a sanity check, which is not reported as a finding.
     #[serde(default, skip_serializing_if = "std::ops::Not::not")]
     pub check: bool,
-    /// The best ratio that arithmetic allows.
+    /// The analytical bound on the ratio.
     #[serde(default, skip_serializing_if = "Option::is_none")]
     pub bound: Option<f64>,
-    /// Measured ratio: the geometric mean over pairs.
+    /// The measured ratio, as the geometric mean over the pairs of trials.
     pub ratio: Option<f64>,
-    /// 95 % interval of the ratio, for this claim alone; None for too few pairs, and if its ends
-    /// are a hundredfold apart.
+    /// The uncorrected 95 % confidence interval of the ratio. It is `None` if there are too few
+    /// pairs, or if its limits differ by a factor of more than 100.
     pub interval: Option<[f64; 2]>,
-    /// Interval of the ratio that holds together with those of all other claims, at 95 %.
+    /// The confidence interval of the ratio, corrected so that the intervals of all predictions
+    /// hold simultaneously with 95 % confidence.
     pub corrected: Option<[f64; 2]>,
-    /// Side and threshold in words: `at least 1.5`.
+    /// The direction and threshold as text, such as `at least 1.5`.
     pub threshold: String,
-    /// The p value, corrected over all claims; None if the runner chose the number of pairs.
+    /// The p-value after Holm's correction over all predictions, or `None` if the runner chose the
+    /// number of pairs adaptively.
     pub p_holm: Option<f64>,
     /// Number of pairs of trials.
     pub pairs: usize,
-    /// Number of repeats that were run but form no pair, for example because a trial is invalid or
-    /// lacks the metric.
+    /// Number of repetitions that were run but did not form a pair, for example because a trial is
+    /// invalid or lacks the metric.
     #[serde(default)]
     pub left_out: usize,
-    /// Number of pairs with a trial that was in no steady state: its throughput drifted.
+    /// Number of pairs in which the throughput of a trial drifted instead of reaching a steady
+    /// state.
     #[serde(default)]
     pub drifted: usize,
-    /// Number of pairs with a trial from which the machine's host withheld much CPU time.
+    /// Number of pairs in which a trial suffered substantial CPU steal.
     #[serde(default)]
     pub stolen: usize,
-    /// The reason why the claim is undecided.
+    /// The reason why the prediction is undecided.
     pub why: Option<String>,
-    /// True if the trials were simulated, in virtual time.
+    /// True if the trials were simulated.
     pub simulated: bool,
 }
 
-/// A claim with its answer: a row of `claims.json`.
+/// A row of `claims.json`: a prediction with its verdict and the text of its answer.
 #[derive(Clone, Debug, Serialize)]
 #[non_exhaustive]
 pub struct Answer {
-    /// The claim, its numbers and its verdict.
+    /// The prediction, its statistics and its verdict.
     #[serde(flatten)]
     pub decided: Decided,
-    /// How it has ended.
+    /// The outcome, which refines the verdict.
     pub outcome: Outcome,
-    /// Its name for people.
+    /// The human-readable name of the prediction.
     #[serde(skip_serializing_if = "Option::is_none")]
     pub name: Option<String>,
-    /// The sentence of its answer, with `{}` in the place of the ratio.
+    /// The sentence that states the result, with `{}` as a placeholder for the ratio.
     #[serde(skip_serializing_if = "Option::is_none")]
     pub answer: Option<String>,
-    /// The other store that it measures, with its version.
+    /// The name and version of the external store that was measured, if any.
     #[serde(skip_serializing_if = "Option::is_none")]
     pub store: Option<String>,
-    /// The number of its pairs with a trial that is beyond the bound of arithmetic, if any.
+    /// The number of pairs in which a trial exceeded its analytical bound, if there are any.
     #[serde(skip_serializing_if = "Option::is_none")]
     pub beyond_bound: Option<usize>,
-    /// The time that an answer is expected to take, if the budget ran out before.
+    /// The estimated additional time needed for a verdict, if the time budget ran out first.
     #[serde(skip_serializing_if = "Option::is_none")]
     pub more_seconds: Option<u64>,
     /// True if the run's profile does not ask it, so that it gets no repeats and is not shown.
@@ -95,7 +98,7 @@ pub struct Answer {
 }
 
 impl Decided {
-    /// The measured ratio divided by the best that arithmetic allows.
+    /// Returns the measured ratio divided by its analytical bound.
     pub fn of_bound(&self) -> Option<f64> {
         Some(self.ratio? / self.bound?)
     }

@@ -11,7 +11,8 @@ use crate::format::escape;
 use serde_json::Value;
 
 impl Table {
-    /// A `tabular` with booktabs' rules, `title` as a comment above it.
+    /// Formats the table as a LaTeX `tabular` with booktabs rules, preceded by `title` as a
+    /// comment.
     pub fn tex(&self, title: &str) -> String {
         let (headings, rows) = self.read_by_people();
         let alignment: String = (0..headings.len())
