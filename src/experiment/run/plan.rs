@@ -251,8 +251,10 @@ impl Plan {
         }
         let also = self.check_space().err().map(|full| format!(". In addition, {full}"));
         let also = also.unwrap_or_default();
+        let name =
+            if self.request.has_default_budget { "the default budget of" } else { "--budget" };
         Err(PlanError::Refused(format!(
-            "--budget {} is too small for a first round of every point: give at least --budget {}, \
+            "{name} {} is too small for a first round of every point: give at least --budget {}, \
              or ask for fewer experiments or values{also}",
             budget_text(budget),
             budget_text(least)

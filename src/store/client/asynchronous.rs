@@ -186,7 +186,7 @@ impl AsyncClient {
         mode: ReadMode,
         at_least: Slot,
     ) -> Result<Answer, RequestError> {
-        assert!(op != Op::OpenSession, "sessions are the client's own business");
+        assert!(op != Op::OpenSession, "only the client itself may open a session");
         let (key, value) = lengths(&op);
         let limits = &self.machines.limits;
         if key > limits.key_bytes {

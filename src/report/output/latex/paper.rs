@@ -44,7 +44,7 @@ const FIGURES_PER_PAGE: usize = 2;
 #[expect(missing_docs, reason = "the messages describe the variants and their fields")]
 pub enum PaperError {
     /// Never returned, because every build supports PDF output.
-    #[error("this program draws no PDFs")]
+    #[error("this build does not support PDF output")]
     NoPdf,
     #[error(transparent)]
     Figure(#[from] FigureError),
