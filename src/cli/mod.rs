@@ -32,27 +32,26 @@ pub mod proxy;
 pub mod quantity;
 pub mod reproduce;
 pub mod salvage;
+mod signals;
 pub mod sim;
 pub mod status;
 mod supervise;
 mod sweep;
 
 use crate::config::{ClusterConfig, NamedPolicy, Policy};
-use crate::experiment::atomic_file::remove_unfinished;
+use crate::experiment::TrialLauncher;
 use crate::experiment::hosts::Fleet;
 use crate::experiment::launch::ProcessLauncher;
-use crate::experiment::{CancelFlag, TrialLauncher};
-use crate::node::process::{StopSignal, on_signals, own_program, restore_name};
+use crate::node::process::{own_program, restore_name};
 use crate::types::Code;
 use clap::{CommandFactory as _, FromArgMatches as _, Parser, Subcommand};
 use distkv_store::system::distance::stretched;
 use distkv_store::system::quoting::{abridged, shell_word};
 pub use error::CliError;
-use std::io::Write as _;
+use signals::{cancel_on_signal, cancel_or_exit_on_signal, exit_at_once, exit_with, on_stop};
 use std::path::{Path, PathBuf};
 use std::process::ExitCode;
-use std::sync::OnceLock;
-use std::time::{Duration, Instant};
+use std::time::Duration;
 
 /// A distributed key-value store (Multi-Paxos with erasure coding) and its benchmark harness.
 #[derive(Debug, Parser)]
@@ -175,8 +174,8 @@ fn run(command: Command) -> Result<(), CliError> {
         }
         Command::Check(args) => check::run(&args)?,
         Command::Admin(args) => admin::run(&args)?,
-        Command::Export(args) => carry::run_export(&args, &cancel_on_signal()?)?,
-        Command::Import(args) => carry::run_import(&args, &cancel_on_signal()?)?,
+        Command::Export(args) => carry::run_export(&args, &cancel_or_exit_on_signal()?)?,
+        Command::Import(args) => carry::run_import(&args, &cancel_or_exit_on_signal()?)?,
         Command::Salvage(args) => {
             on_stop(|_| exit_at_once())?;
             salvage::run(&args)?;
@@ -204,53 +203,6 @@ fn launcher(hosts: Option<&Path>) -> Result<Box<dyn TrialLauncher>, CliError> {
     Ok(match hosts {
         Some(file) => Box::new(Fleet::new(file)?),
         None => Box::new(ProcessLauncher::of_this_program()?.with_supervisor()),
-    })
-}
-
-/// A flag that is set by Ctrl-C, by SIGTERM and by the end of the terminal, except under `nohup`. A
-/// second Ctrl-C or SIGTERM ends the program at once.
-fn cancel_on_signal() -> Result<CancelFlag, CliError> {
-    let cancel = CancelFlag::default();
-    let (handle, first) = (cancel.clone(), OnceLock::new());
-    on_stop(move |signal| {
-        let since_first = first.get_or_init(Instant::now).elapsed();
-        if handle.is_cancelled() {
-            if insists(signal, since_first) {
-                exit_at_once();
-            }
-            return;
-        }
-        handle.cancel();
-        // Standard error may be closed; a panic here would end the thread that handles signals.
-        let _ = writeln!(std::io::stderr(), "stopping; press Ctrl-C again to stop at once");
-    })?;
-    Ok(cancel)
-}
-
-/// True if a further signal is a new request. The system and the shell may both report the end of a
-/// terminal, and `timeout` signals both its command and that one's group.
-fn insists(signal: StopSignal, since_first: Duration) -> bool {
-    !matches!(signal, StopSignal::HangUp) && since_first >= Duration::from_millis(100)
-}
-
-/// Calls `handle` when this program is asked to end.
-fn on_stop(handle: impl Fn(StopSignal) + Send + Sync + 'static) -> Result<(), CliError> {
-    on_signals(&[StopSignal::Interrupt, StopSignal::Terminate, StopSignal::HangUp], handle)
-        .map_err(|error| CliError::new(format_args!("cannot handle Ctrl-C: {error}")))
-}
-
-/// Ends the program as Ctrl-C does.
-fn exit_at_once() -> ! {
-    exit_with(StopSignal::Interrupt)
-}
-
-/// Removes incomplete files, and exits with the code that a shell reports for `signal`.
-fn exit_with(signal: StopSignal) -> ! {
-    remove_unfinished();
-    std::process::exit(match signal {
-        StopSignal::HangUp => 129,
-        StopSignal::Interrupt => 130,
-        StopSignal::Terminate => 143,
     })
 }
 
@@ -313,13 +265,6 @@ Examples:
 #[cfg(test)]
 mod tests {
     use super::*;
-
-    #[test]
-    fn a_signal_that_is_delivered_twice_does_not_end_the_program_at_once() {
-        let after = |signal, ms| insists(signal, Duration::from_millis(ms));
-        assert!(!after(StopSignal::Interrupt, 5) && !after(StopSignal::HangUp, 500));
-        assert!(after(StopSignal::Interrupt, 500) && after(StopSignal::Terminate, 500));
-    }
 
     /// The calls of this program in a shell script, split into words.
     fn calls(text: &str) -> Vec<Vec<String>> {

@@ -10,8 +10,9 @@ pub use super::CliError as ReproduceError;
 use super::EXPERIMENTS_DIR;
 use super::output::notice;
 use super::quantity;
+use super::signals::{exit_if_signalled, while_reading_input};
 use crate::experiment::guard::Alone;
-use crate::experiment::hosts::in_user_namespace;
+use crate::experiment::hosts::{in_user_namespace, is_writable_in_user_namespace};
 use crate::experiment::runner::RunTally;
 use crate::experiment::share::Share;
 use crate::experiment::trial::Shaper;
@@ -21,7 +22,7 @@ use clap::ValueEnum;
 use distkv_store::system::quoting::shell_word;
 use std::collections::BTreeMap;
 use std::os::unix::process::CommandExt as _;
-use std::path::PathBuf;
+use std::path::{Path, PathBuf};
 use std::time::Duration;
 
 /// Run the experiments and draw their figures, or resume such a run.
@@ -132,7 +133,7 @@ pub fn run(
     launcher: &mut dyn TrialLauncher,
     cancel: &CancelFlag,
 ) -> Result<(), CliError> {
-    let defined = Definitions::read(&args.experiments)?;
+    let defined = while_reading_input(|| Definitions::read(&args.experiments))?;
     if args.list {
         print_catalogue(&defined);
         return Ok(());
@@ -142,7 +143,7 @@ pub fn run(
     if request.hosts.is_none() {
         let trials = defined.plan(request.clone(), &|_| ())?.trials;
         if trials.iter().any(|trial| trial.parameters().shaper == Shaper::Kernel) {
-            gain_kernel_links();
+            gain_kernel_links(request.out.as_deref());
         }
     }
     let mut plan = plan_and_print(&defined, request.clone(), launcher, PlanStyle::Table)?;
@@ -158,15 +159,22 @@ pub fn run(
     run_plan(&plan, &defined, launcher, cancel)
 }
 
-/// Starts this program again in a user namespace, if that lets it make links of the kernel. Otherwise
-/// it continues, and skips the trials that need them.
-pub(super) fn gain_kernel_links() {
-    if let Some(mut command) = in_user_namespace() {
-        notice(
-            "to set up its links, the run enters a user namespace with only a loopback interface",
-        );
-        notice(&format!("cannot enter the user namespace: {}", command.exec()));
+/// Starts this program again in a user namespace, if that lets it create kernel links and write its
+/// results to `out`. Otherwise it continues, and skips the trials that need those links.
+pub(super) fn gain_kernel_links(out: Option<&Path>) {
+    let Some(mut command) = in_user_namespace() else { return };
+    let out = out.unwrap_or(Path::new("results"));
+    if rustix::process::geteuid().is_root() && !is_writable_in_user_namespace(out) {
+        return notice(&format!(
+            "kernel links need a user namespace, in which root cannot write to {}; run as the \
+             owner of that directory (with Docker: --user), or choose another --out",
+            out.display()
+        ));
     }
+    notice("to set up its links, the run enters a user namespace with only a loopback interface");
+    // The new program would not know of a signal that this one has received.
+    exit_if_signalled();
+    notice(&format!("cannot enter the user namespace: {}", command.exec()));
 }
 
 /// Takes the locks of a plan. If it `waits`, it does so when the runs that have them have ended.

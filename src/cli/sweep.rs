@@ -2,6 +2,7 @@
 
 use super::output::notice;
 use super::reproduce::{PlanStyle, gain_kernel_links, plan_and_print, reserve, run_plan};
+use super::signals::while_reading_input;
 use super::{CliError, quantity};
 use crate::coding::NamedBackend;
 use crate::experiment::effort::Efforts;
@@ -204,7 +205,7 @@ pub fn run(
     let sweep = args.question();
     // This comes first, because a pipe among the files can be read only once.
     if args.hosts.is_none() && sweep.asks_for_kernel_links() {
-        gain_kernel_links();
+        gain_kernel_links(args.out.as_deref());
     }
     for loss in args.loss.join(" ").split(',').flat_map(quantity::percent) {
         loss.remark("--loss", "percent", |percent| percent > 0.0 && percent < 1.0);
@@ -215,7 +216,7 @@ pub fn run(
             NamedBackend::check_processor(backend).map_err(CliError::new)?;
         }
     }
-    let text = sweep.experiment(&notice)?;
+    let text = while_reading_input(|| sweep.experiment(&notice))?;
     if args.dry_run {
         println!("{text}");
     }

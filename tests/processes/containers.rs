@@ -7,6 +7,9 @@ use std::process::{Command, Stdio};
 use std::time::Duration;
 
 const LIMIT: Duration = Duration::from_secs(20);
+/// Runs a command without the capabilities that a container's root lacks.
+const CONFINED: &str =
+    "setpriv --bounding-set -sys_admin,-net_admin --inh-caps -sys_admin,-net_admin";
 
 fn succeeds(words: &str) -> bool {
     let words: Vec<&str> = words.split(' ').collect();
@@ -35,12 +38,17 @@ fn commands_that_wait_end_at_a_signal_as_process_1() {
         ("status --wait", Signal::TERM, 143),
         ("kv --timeout 60 get a", Signal::INT, 130),
         ("admin transfer n1", Signal::TERM, 143),
+        // These wait for their standard input, which stays open.
+        ("import -", Signal::TERM, 143),
+        ("bench --workload /dev/stdin", Signal::TERM, 143),
     ] {
         let words: Vec<&str> = words.split(' ').collect();
         let mut command = Command::new("unshare");
         command.args(["-rpf", "--kill-child", PROGRAM, words[0], "--cluster"]);
         command.arg(cluster.cluster_file()).args(&words[1..]);
-        let mut outer = command.stdout(Stdio::null()).stderr(Stdio::null()).spawn().unwrap();
+        command.stdin(Stdio::piped()).stdout(Stdio::null()).stderr(Stdio::null());
+        let mut outer = command.spawn().unwrap();
+        let _input = outer.stdin.take();
         let first = await_found("it handles no signal", LIMIT, || {
             child_that_handles(outer.id(), signal).ok_or(&words)
         });
@@ -51,14 +59,26 @@ fn commands_that_wait_end_at_a_signal_as_process_1() {
 
 #[test]
 fn root_without_capabilities_gets_the_links_of_the_kernel() {
-    let confined = "setpriv --bounding-set -sys_admin,-net_admin --inh-caps -sys_admin,-net_admin";
-    if !succeeds(&format!("{confined} unshare -Urn tc qdisc show")) {
+    if !succeeds(&format!("{CONFINED} unshare -Urn tc qdisc show")) {
         return missing("root, setpriv, tc and user namespaces");
     }
     let dir = tempfile::tempdir().unwrap();
     let mut command = Command::new("setpriv");
-    command.args(confined.split(' ').skip(1)).arg(PROGRAM).current_dir(&dir);
+    command.args(CONFINED.split(' ').skip(1)).arg(PROGRAM).current_dir(&dir);
     let (code, text) = told(command.args(["reproduce", "--only", "kernel-links", "--dry-run"]));
     assert_eq!(code, Some(0), "{text}");
     assert!(text.contains("user namespace") && !text.contains("skipped"), "{text}");
+}
+
+#[test]
+fn root_stays_outside_a_namespace_from_which_it_could_not_write_its_results() {
+    if !succeeds(&format!("{CONFINED} unshare -Urn tc qdisc show")) {
+        return missing("root, setpriv, tc and user namespaces");
+    }
+    let dir = tempfile::tempdir().unwrap();
+    std::os::unix::fs::chown(&dir, Some(1000), Some(1000)).unwrap();
+    let mut command = Command::new("setpriv");
+    command.args(CONFINED.split(' ').skip(1)).arg(PROGRAM).current_dir(&dir);
+    let (_, text) = told(command.args(["reproduce", "--only", "kernel-links", "--dry-run"]));
+    assert!(text.contains("--user") && !text.contains("enters a user namespace"), "{text}");
 }

@@ -8,6 +8,7 @@ mod trace;
 
 #[doc(hidden)]
 pub use super::CliError as BenchCommandError;
+use super::signals::while_reading_input;
 use super::{CliError, output};
 use crate::bench::{
     Arrivals, BenchError, BenchReport, CancelFlag, HistoryWriter, OfferedError, OfferedLoad, Phase,
@@ -147,10 +148,10 @@ pub fn run_until(args: &BenchArgs, stop: &CancelFlag) -> Result<(), CliError> {
     if args.workload.is_empty() {
         return merge(args);
     }
-    let (trace, of_trace) = trace::read(args)?.unzip();
+    let (trace, of_trace) = while_reading_input(|| trace::read(args))?.unzip();
     let (mut workload, warnings) = match of_trace {
         Some(workload) => (workload, Vec::new()),
-        None => read_workload(args)?,
+        None => while_reading_input(|| read_workload(args))?,
     };
     for warning in warnings {
         output::note(format_args!("warning: {warning}"));

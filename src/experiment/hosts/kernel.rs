@@ -16,6 +16,7 @@ use std::fs::File;
 use std::io;
 use std::net::{Ipv4Addr, SocketAddr};
 use std::os::fd::{AsFd as _, AsRawFd as _};
+use std::path::Path;
 use std::process::Command;
 use std::sync::LazyLock;
 
@@ -53,6 +54,15 @@ pub fn in_user_namespace() -> Option<Command> {
     let mut again = is_allowed.then_some(inside(std::env::current_exe().ok()?.as_os_str()))?;
     again.args(std::env::args_os().skip(1));
     Some(again)
+}
+
+/// True if files can be created at `path` from within such a namespace. There, root loses its right to
+/// write into the directories of other users.
+#[doc(hidden)]
+pub fn is_writable_in_user_namespace(path: &Path) -> bool {
+    let existing = path.ancestors().find(|ancestor| ancestor.exists()).unwrap_or(Path::new("."));
+    let probe = Command::new("unshare").args(["-Ur", "test", "-w"]).arg(existing).output();
+    probe.is_ok_and(|output| output.status.success())
 }
 
 impl KernelLinks {

@@ -31,5 +31,5 @@ pub use cluster::{Cluster, Site};
 pub use file::{Host, HostRole, HostsError, HostsFile};
 pub use generators::{BegunPhase, Generators, MergedPhase};
 #[doc(hidden)]
-pub use kernel::in_user_namespace;
+pub use kernel::{in_user_namespace, is_writable_in_user_namespace};
 pub use load::Sessions;

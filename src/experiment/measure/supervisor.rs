@@ -25,7 +25,12 @@ pub fn run(parent: i32, command: &mut Command) -> io::Result<i32> {
     set_child_subreaper(Some(getpid()))?;
     let stop = CancelFlag::default();
     let handle = stop.clone();
-    on_signals(&[StopSignal::Terminate, StopSignal::HangUp], move |_| handle.cancel())?;
+    let mut signals = vec![StopSignal::Terminate, StopSignal::HangUp];
+    if getpid().is_init() {
+        // The kernel applies no default action to process 1.
+        signals.push(StopSignal::Interrupt);
+    }
+    on_signals(&signals, move |_| handle.cancel())?;
     let child = Pid::from_child(&command.spawn()?);
     let mut status: Option<WaitStatus> = None;
     while status.is_none() && !stop.is_cancelled() && Pid::as_raw(getppid()) == parent {
