@@ -134,7 +134,7 @@ impl Proposal {
     }
 
     /// The same, for the models.
-    #[cfg(test)]
+    #[cfg(all(test, feature = "models"))]
     pub(in crate::paxos) fn modelled(value: ShardedValue, next_quorum: Option<NextQuorum>) -> Self {
         Self::new(value, next_quorum, 0)
     }
