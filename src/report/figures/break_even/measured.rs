@@ -21,28 +21,54 @@ impl BreakEven {
         pieces.map(|piece| piece.iter().flatten().copied().collect()).collect()
     }
 
-    /// True if some piece has two points, and so can be drawn.
-    pub fn has_measured_line(&self) -> bool {
-        self.measured_curve().iter().any(|piece| piece.len() > 1)
+    pub fn has_measured_curve(&self) -> bool {
+        !self.measured_curve().is_empty()
     }
 
-    /// None unless the baseline is clearly faster at one size, and the subject at a larger one. The
-    /// ratio of their latencies is interpolated on logarithmic axes, where it last falls below 1.
-    fn measured_crossing(&self, rate_mbit: f64) -> Option<Conditions> {
-        let size = |point: &MeasuredPoint| point.sample.conditions.value_bytes;
+    /// The smallest and the largest size of all brackets. Only these limits on the crossings are
+    /// statistically significant.
+    pub fn bracketing_sizes(&self) -> Option<[f64; 2]> {
+        let points = self.rates().into_iter().filter_map(|rate| self.bracket(rate)).flatten();
+        let sizes: Vec<f64> = points.map(|point| size(&point)).collect();
+        Some([sizes.iter().copied().reduce(f64::min)?, sizes.iter().copied().reduce(f64::max)?])
+    }
+
+    /// The points at this bandwidth from the last size at which the baseline is clearly faster to the
+    /// next one at which the subject is.
+    fn bracket(&self, rate_mbit: f64) -> Option<Vec<MeasuredPoint>> {
         let mut column = self.points.clone();
         column.retain(|point| point.sample.conditions.rate_mbit == rate_mbit);
         column.sort_by(|left, right| size(left).total_cmp(&size(right)));
         let start = column.iter().rposition(|point| point.outcome == Outcome::BaselineFaster)?;
         let larger = &column[start..];
         let end = larger.iter().position(|point| point.outcome == Outcome::SubjectFaster)?;
+        Some(larger[..=end].to_vec())
+    }
+
+    /// Interpolates the ratio of the latencies on logarithmic axes, where it last falls below 1 within
+    /// the bracket.
+    fn measured_crossing(&self, rate_mbit: f64) -> Option<Conditions> {
+        let bracket = self.bracket(rate_mbit)?;
+        let (_, smaller) = bracket.split_last()?;
         let log_ratio =
             |point: &MeasuredPoint| (point.sample.subject_ms / point.sample.baseline_ms).ln();
-        let last_behind = larger[..end].iter().rposition(|point| log_ratio(point) > 0.0)?;
-        let (below, above) = (&larger[last_behind], &larger[last_behind + 1]);
+        let last_behind = smaller.iter().rposition(|point| log_ratio(point) > 0.0)?;
+        let (below, above) = (&bracket[last_behind], &bracket[last_behind + 1]);
         let share = log_ratio(below) / (log_ratio(below) - log_ratio(above));
         let value_bytes = size(below) * (size(above) / size(below)).powf(share.clamp(0.0, 1.0));
         Some(Conditions { value_bytes, rate_mbit })
+    }
+
+    /// The smallest measured size from which the subject is clearly faster at every point with a
+    /// bandwidth of at most `highest_rate_mbit`.
+    pub fn size_of_clear_lead(&self, highest_rate_mbit: f64) -> Option<f64> {
+        let mut points = self.points.clone();
+        points.retain(|point| point.sample.conditions.rate_mbit <= highest_rate_mbit);
+        let is_always_faster_from = |least: &f64| {
+            let mut larger = points.iter().filter(|point| size(point) >= *least);
+            larger.all(|point| point.outcome == Outcome::SubjectFaster)
+        };
+        points.iter().map(size).filter(is_always_faster_from).reduce(f64::min)
     }
 
     /// The largest share by which the subject is slower where the baseline is clearly faster.
@@ -52,6 +78,10 @@ impl BreakEven {
             .map(|point| point.sample.subject_ms / point.sample.baseline_ms - 1.0)
             .reduce(f64::max)
     }
+}
+
+const fn size(point: &MeasuredPoint) -> f64 {
+    point.sample.conditions.value_bytes
 }
 
 #[cfg(test)]
@@ -78,6 +108,9 @@ mod tests {
         let [crossing] = plot.measured_crossings()[..] else { panic!("{plot:?}") };
         assert!((crossing.value_bytes - 400.0).abs() < 1e-9, "{crossing:?}");
         assert_eq!(plot.largest_loss(), Some(0.5));
+        assert_eq!(plot.size_of_clear_lead(70.0), Some(1600.0));
+        assert_eq!(plot.bracketing_sizes(), Some([10.0, 1600.0]));
+        assert!(plot.has_measured_curve(), "a single crossing is drawn too");
     }
 
     #[test]

@@ -154,8 +154,7 @@ fn section(section: &Section<'_>, entry: Option<&Entry>, theme: &Theme) -> Strin
     }
     sentences.push(references(section));
     let mut text = format!(
-        "\n\\distkvheading{{{}}}{{{}}}\n\\label{{sec:{}}}\n{}\n",
-        running_head(title(results)),
+        "{{{}}}\n\\label{{sec:{}}}\n{}\n",
         prose(&heading),
         slug(&results.experiment.id),
         sentences.join("\n")
@@ -165,12 +164,16 @@ fn section(section: &Section<'_>, entry: Option<&Entry>, theme: &Theme) -> Strin
         text.push_str(&floats::figure(shown, theme));
         text.push_str(&floats::table(shown));
     }
-    if entry.is_some_and(|entry| entry.is_beside_thesis) { with_citations(&text) } else { text }
+    if entry.is_some_and(|entry| entry.is_beside_thesis) {
+        text = with_citations(&text);
+    }
+    // A running head has no citation, because classes such as `book` would capitalise its key.
+    format!("\n\\distkvheading{{{}}}{text}", running_head(title(results)))
 }
 
 /// `text` with a citation in place of "the thesis", which would be ambiguous within another one.
 fn with_citations(text: &str) -> String {
-    let phrases = ["the thesis", "The thesis"];
+    let phrases = ["the thesis", "The thesis", "Wibisono (2025)"];
     let cited = |text: String, phrase| text.replace(phrase, "\\distkvthesis{}");
     phrases.into_iter().fold(text.replace(" Thesis: ", " The thesis: "), cited)
 }
@@ -204,7 +207,8 @@ fn references(section: &Section<'_>) -> String {
         Some(_) => prose(&in_sentence(&only.caption.lead)),
         None => "results".to_owned(),
     };
-    format!("Figure{figures} shows the {subject}, and Table{tables} lists the values.")
+    let content = if BreakEvenPanel::all(only.figure).is_empty() { "values" } else { "fits" };
+    format!("Figure{figures} shows the {subject}, and Table{tables} lists the {content}.")
 }
 
 /// A title without its initial capital, unless it begins with an abbreviation or a name such as DistKV.

@@ -291,7 +291,7 @@ impl Threats<'_> {
         }
         sentences.push(format!(
             "Table~\\ref{{tab:distkv-precision}} gives the median 95\\,\\% confidence interval of \
-             each figure. The largest is that of Figure~{}, at {margin}.",
+             each figure. The largest median is that of Figure~{}, at {margin}.",
             widest.reference()
         ));
         let is_wide = |found: &Evidence<'_>| {
@@ -356,11 +356,11 @@ impl Evidence<'_> {
     }
 }
 
-/// False for a point whose links were saturated too.
 fn is_window_bound(point: &Point) -> bool {
     point.notes.iter().any(|note| note.bottleneck() == Some("the send windows"))
 }
 
+/// False for a point whose links were saturated too.
 fn is_cpu_bound(point: &Point) -> bool {
     let names_cores = |note: &Note| note.bottleneck() == Some("the cores");
     let were_cores_full = point.has(Note::PEAK_OF_CORES) || point.notes.iter().any(names_cores);

@@ -16,6 +16,9 @@ const AGREEING_PERCENT_MAX: f64 = 10.0;
 /// Which findings of the thesis we reproduce; None unless these are the figures of its experiment.
 pub fn thesis(figures: &[&Figure], trials: &[&Trial]) -> Option<Draft> {
     let Reproduction { tested, over_bound } = Reproduction::new(figures, trials)?;
+    if tested.is_empty() {
+        return None;
+    }
     let (confirmed, others): (Vec<_>, Vec<_>) =
         tested.iter().partition(|test| test.reproduced() == Reproduced::Yes);
     let tally =

@@ -54,10 +54,12 @@ impl Builder {
     /// Adds a column for each metric that `block` selects.
     fn add_metrics(&mut self, datasets: &[Dataset<'_>], block: &Wording) {
         let at = wanted_values(block);
+        let mut quantities = BTreeSet::new();
         for dataset in datasets {
             let Some(label) = &dataset.first_panel().label else { continue };
             if block.columns.is_empty() || block.columns.iter().any(|name| label.value == *name) {
                 self.add_metric(dataset, &label.name, &at);
+                quantities.insert(with_unit(&phrases::measure(dataset), phrases::unit(dataset)));
             }
         }
         let first = &datasets[0];
@@ -65,6 +67,9 @@ impl Builder {
             (0..first.scenarios.len()).filter(|scenario| first.is_at(*scenario, &at)).collect();
         if let [only] = selected[..] {
             self.corner = phrases::scenario(first, &first.scenarios[only]);
+        } else if quantities.len() == 1 {
+            // Panels of a single quantity are named after their conditions.
+            self.corner = quantities.into_iter().collect();
         }
     }
 

@@ -80,7 +80,32 @@ impl Template {
                 }
             }
         }
+        body.push_str(&self.noise_clause(comparison));
         Sentence { body, ending: self.ending.clone() }
+    }
+
+    /// The lowest and the highest ratio are quoted whatever their intervals are. Returns a clause
+    /// that names those which do not differ significantly from 1, or an empty string.
+    fn noise_clause(&self, comparison: &Comparison<'_>) -> String {
+        let mut ratios = Vec::new();
+        for part in &self.parts {
+            let point = if matches!(part, Part::Placeholder(Placeholder::Lowest)) {
+                comparison.lowest()
+            } else if matches!(part, Part::Placeholder(Placeholder::Highest)) {
+                comparison.highest()
+            } else {
+                continue;
+            };
+            if point.standing == Standing::Uncertain {
+                ratios.push(ratio_range(&[point], "x"));
+            }
+        }
+        ratios.dedup();
+        match ratios.as_slice() {
+            [] => String::new(),
+            [ratio] => format!(", although {ratio} is within the noise"),
+            [..] => ", although both ratios are within the noise".to_owned(),
+        }
     }
 }
 

@@ -119,6 +119,17 @@ fn every_finding_that_applies_stands_between_the_answer_and_the_caveat() {
 }
 
 #[test]
+fn an_extreme_ratio_is_marked_if_it_is_within_the_noise() {
+    let entry = entry_with("otherwise = 'From {lowest}x to {highest}x.'", "figure = 'absent'");
+    let first_sentence = |sweep| sweep_answer(&sweep, Some(&entry)).sentences.remove(0);
+    assert_eq!(first_sentence(LossSweep::new(&[("craft", &[1.2, 9.0])])), "From 1.2x to 9.0x.");
+    assert_eq!(
+        first_sentence(LossSweep::noisy(&[("craft", &[1.2, 9.0])])),
+        "From 1.2x to 9.0x, although 1.2x is within the noise."
+    );
+}
+
+#[test]
 fn a_named_block_has_its_numbers_whether_or_not_its_sentence_applies() {
     let entry = entry_with("name = 'gain'\nbehind = 'No.'", "name = 'lost'\nof = 'absent'");
     let mut sweep = LossSweep::new(&[("craft", &[2.0, 3.0])]);

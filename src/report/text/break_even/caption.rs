@@ -13,9 +13,9 @@ pub fn reading(figure: &Figure) -> Option<String> {
     if panels.iter().any(|panel| panel.plot.model.is_ok()) {
         sentences[0].push_str(", and shading the same for the fitted model");
     }
-    if panels.iter().any(|panel| panel.plot.has_measured_line()) {
+    if panels.iter().any(|panel| panel.plot.has_measured_curve()) {
         sentences.push(
-            "Where the model cannot locate the curve, it is interpolated between clear differences"
+            "Where the model cannot locate the curve, it is interpolated from the measured means"
                 .to_owned(),
         );
     } else if panels.iter().any(|panel| !panel.plot.curve().is_empty()) {

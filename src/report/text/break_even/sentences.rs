@@ -80,12 +80,41 @@ fn measured_location(panel: BreakEvenPanel<'_>) -> Option<String> {
         return None;
     }
     let crossings = Crossings::Sizes { points, is_subject_faster_above: true };
-    Some(format!(
-        "Interpolated between the measured points, {subject} and {baseline} break even {}. \
-         Where it is clearly slower, it loses at most {:.0} %",
-        clause(plot, subject, verb(panel), &crossings),
+    let [low, high] = plot.bracketing_sizes()?.map(|size| size_text(size, &plot.sizes()));
+    let mut sentences: Vec<String> = clear_lead(panel).into_iter().collect();
+    sentences.push(format!(
+        "Interpolated between the measured points, {subject} and {baseline} break even {}; the \
+         confidence intervals only place the crossing between {low} and {high}",
+        clause(plot, subject, verb(panel), &crossings)
+    ));
+    sentences.push(format!(
+        "Where {subject} is clearly slower, its latency is at most {:.0} % higher",
         (100.0 * plot.largest_loss()?).ceil()
-    ))
+    ));
+    Some(sentences.join(". "))
+}
+
+/// The sizes from which the subject is clearly faster, at all bandwidths and at the lowest one.
+fn clear_lead(panel: BreakEvenPanel<'_>) -> Option<String> {
+    let plot = panel.plot;
+    let [subject, baseline] = panel.names();
+    let everywhere = plot.size_of_clear_lead(f64::INFINITY)?;
+    let mut text = format!(
+        "{subject} {} faster than {baseline} at every measured point from {} upwards",
+        verb(panel),
+        size_text(everywhere, &plot.sizes())
+    );
+    let rate = plot.rates().into_iter().reduce(f64::min)?;
+    if let Some(size) = plot.size_of_clear_lead(rate)
+        && size < everywhere
+    {
+        text.push_str(&format!(
+            ", and already from {} at {}",
+            size_text(size, &plot.sizes()),
+            rate_text(rate, &plot.rates())
+        ));
+    }
+    Some(text)
 }
 
 /// Where the systems of the thesis break even, for the sizes of its own curve.

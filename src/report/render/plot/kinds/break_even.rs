@@ -17,6 +17,9 @@ use crate::statistics::latency_model::{Conditions, Outcome};
 use distkv_experiment::figure_spec::{AxisSpec, ScaleKind};
 use plotters::style::{BLACK, Color as _, RGBAColor};
 
+/// A curve that is known at only one bandwidth is drawn as a dash of twice this length.
+const DASH_REACH: i32 = 110;
+
 impl PlotKind for BreakEven {
     fn legend_items<'a>(&'a self, _panel: &'a Panel) -> Vec<LegendItem<'a>> {
         Vec::new()
@@ -54,10 +57,10 @@ impl Content for Map<'_> {
         let position = |point: &Conditions| frame.position(point.rate_mbit, point.value_bytes);
         self.draw_shading(canvas, frame);
         for piece in self.0.curve().into_iter().chain(self.0.measured_curve()) {
-            if piece.len() < 2 {
-                continue;
+            let mut path: Vec<Position> = piece.iter().map(position).collect();
+            if let [point] = path[..] {
+                path = vec![point.offset(-DASH_REACH, 0), point.offset(DASH_REACH, 0)];
             }
-            let path: Vec<Position> = piece.iter().map(position).collect();
             canvas.polyline(&path, BLACK.stroke_width(16));
         }
         for point in &self.0.points {
@@ -126,7 +129,7 @@ fn legend(context: &PanelContext<'_>) -> Vec<LegendEntry> {
             legend.push(entry(Sample::Area(shade(outcome)), &texts.modelled(outcome)));
         }
     }
-    if plots().any(|plot| !plot.curve().is_empty() || plot.has_measured_line()) {
+    if plots().any(|plot| !plot.curve().is_empty() || plot.has_measured_curve()) {
         legend.push(entry(Sample::Contour, wording::BREAK_EVEN));
     }
     legend
