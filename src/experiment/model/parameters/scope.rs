@@ -81,8 +81,8 @@ pub(super) const TIMED: Scope =
         !has_store(trial) || is_timed(trial)
     });
 pub(super) const PEAKS: Scope = scope(
-    "timed closed-loop trials of DistKV, etcd and Redis without `faults`, `clients_max`, `rest_ms` or \
-     more `connections` than clients",
+    "timed closed-loop trials of DistKV, etcd and Redis without `faults`, `clients_max`, \
+     `rest_ms` or more `connections` than clients",
     Parameters::can_have_peak,
 );
 pub(super) const KEYS: Scope = scope("load trials on DistKV, etcd and Redis", has_keys);
