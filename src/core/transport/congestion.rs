@@ -5,7 +5,9 @@
 //!   the same queue, so it must stay far below an election timeout however much it could hold. All
 //!   senders see the same delay, and so get equal shares.
 //! - **Loss is congestion if a queue stands, or if it comes in a long run.** The window then shrinks by
-//!   up to three tenths in a round trip, down to two datagrams, as TCP's does.
+//!   up to three tenths in a round trip, down to two datagrams, as TCP's does. On a hop of a chain, a
+//!   standing queue is no such evidence: the acknowledgements wait behind the values that the peer
+//!   forwards, so a queue always stands. The first rule and the following ones still apply there.
 //! - **So is loss that takes only the ends of bursts.** A queue may be too short to measure, but once
 //!   it is full, it drops the rest of a burst. Random loss leaves holes within bursts. One such hole
 //!   ends the suspicion, as does a long time without loss. Until then, bursts are kept short.
@@ -39,6 +41,8 @@ pub(super) struct Congestion {
     /// So may a path between members until this time. The acknowledgements of a chain wait behind the
     /// values of clients, which would otherwise come in four times as fast as they are passed on.
     pub wide_until: Instant,
+    /// Until this time, the path is a hop of a chain.
+    pub relay_until: Instant,
 }
 
 /// Packets that were found to be lost at the same time.
@@ -71,6 +75,7 @@ impl Congestion {
             queueing: Queueing::new(),
             is_between_members: false,
             wide_until: Instant::ZERO,
+            relay_until: Instant::ZERO,
         }
     }
 
@@ -176,7 +181,7 @@ impl Congestion {
             || 2 * losses.gap_count > config.max_ack_ranges;
         let kept = if self.is_overflowing() || losses.longest_run >= OVERFLOW_RUN {
             floor
-        } else if self.queueing.is_standing() {
+        } else if self.queueing.is_standing() && now >= self.relay_until {
             let (queued, _) = self.queued_and_allowed(now, self.queueing.standing_rtt());
             (window - queued).max(floor)
         } else if is_heavy {

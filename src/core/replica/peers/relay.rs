@@ -15,8 +15,7 @@ impl Replica {
     pub(in crate::replica) fn relay(&mut self, now: Instant, route: &[Hop], accept: Message) {
         let Some(next) = route.first() else { return };
         let Some(address) = self.greeted_address(now, next.node) else { return };
-        // This path stands for those to all followers behind it.
-        self.transport.widen(now, address);
+        self.transport.note_relay(now, address);
         let page_bytes =
             self.page_bytes_to(now, address).min(self.config.cluster.limits.page_bytes);
         for accept in accept.paged(page_bytes) {

@@ -146,6 +146,17 @@ fn a_chain_fills_one_link_and_closes_around_any_dead_follower() {
 }
 
 #[test]
+fn random_loss_costs_a_chain_less_than_a_third_of_its_throughput() {
+    let [lossless, lossy] = [0.0, 0.05].map(|loss| {
+        let mut chain = Loaded::of("chain", (3, 5), 50.0, 16, |_| {});
+        chain.cluster.set_network(LinkConfig { loss, ..LinkConfig::default() }, 50.0);
+        chain.span = Duration::from_secs(5);
+        chain.run(None, |_| {}).0
+    });
+    assert!(lossy > lossless * 2.0 / 3.0, "{lossless} {lossy}");
+}
+
+#[test]
 fn a_queue_at_the_leader_does_not_change_the_route_of_a_chain() {
     let mut chain = Loaded::of("chain", (3, 5), 50.0, 32, |_| {});
     chain.span = Duration::from_secs(10);
