@@ -332,12 +332,21 @@ impl TrialResult {
         if let Some(records) = phase.numbers.get(quantity::CURVE_RECORDS_COUNT) {
             parameters.records = nearest_count(*records);
         }
+        let mut phase = PhaseResult { name: Phase::Run.to_string(), ..phase.clone() };
+        // The conditions of the machine hold for the whole trial, but only its run records them.
+        for name in
+            [quantity::FOREIGN_SHARE, quantity::MACHINE_CORES_COUNT, quantity::MACHINE_MEMORY_BYTES]
+        {
+            if let Some(number) = self.phase(Phase::Run).and_then(|run| run.numbers.get(name)) {
+                phase.numbers.insert(name.to_owned(), *number);
+            }
+        }
         Some(Self {
             schema_version: self.schema_version,
             id: self.id.clone(),
             trial: Trial { config: parameters.into(), ..self.trial.clone() },
             provenance: self.provenance.clone(),
-            phases: vec![PhaseResult { name: Phase::Run.to_string(), ..phase.clone() }],
+            phases: vec![phase],
             codec: None,
             invalid_reasons: self.invalid_reasons.clone(),
             shared_with: self.shared_with.clone(),

@@ -82,7 +82,7 @@ fn is_network_bound(trial: &Trial) -> bool {
 mod tests {
     use super::*;
     use distkv_experiment::TrialConfig;
-    use distkv_experiment::quantity::FOREIGN_SHARE;
+    use distkv_experiment::quantity::{CLIENTS_COUNT, FOREIGN_SHARE};
     use distkv_experiment::sample::sample;
 
     fn trial(latency_us: u64, foreign_share: f64) -> Trial {
@@ -98,6 +98,17 @@ mod tests {
         result.phases[1].throughput_ops_per_s = throughput;
         result.phases[1].numbers.insert(FOREIGN_SHARE.to_owned(), foreign);
         Trial::new(result)
+    }
+
+    #[test]
+    fn the_peak_of_a_disturbed_trial_is_disturbed_too() {
+        let mut result = trial(1000, 0.3).result().clone();
+        let mut peak = trial(1000, 0.0).result().phases[1].clone();
+        peak.name = "peak".to_owned();
+        peak.numbers.remove(FOREIGN_SHARE);
+        peak.numbers.insert(CLIENTS_COUNT.to_owned(), 64.0);
+        result.phases.push(peak);
+        assert!(Trial::new(result).at_peak().unwrap().has_remark(Note::OTHER_PROCESSES));
     }
 
     #[test]
