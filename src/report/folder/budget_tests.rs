@@ -12,13 +12,14 @@ use distkv_experiment::{
     CancelFlag, Plan, PlanError, Request, TrialConfig, TrialError, TrialLauncher, TrialOutcome,
 };
 use serde::Deserialize;
-use std::collections::BTreeSet;
+use std::collections::{BTreeMap, BTreeSet};
 use std::path::PathBuf;
 use std::time::Duration;
 
 /// Coding is three times as fast with 1 KiB, half as fast with 2 KiB, and else as fast as copies.
 struct Noisy {
-    rng: Rng,
+    /// A generator for each policy and size, because the order of the trials depends on their times.
+    noise: BTreeMap<(String, u64), Rng>,
     /// The trials that were measured together.
     together: Vec<Vec<TrialConfig>>,
     cancel_at: Option<usize>,
@@ -27,7 +28,7 @@ struct Noisy {
 
 impl Default for Noisy {
     fn default() -> Self {
-        Self { rng: Rng::new(1), together: Vec::new(), cancel_at: None, fails: |_| false }
+        Self { noise: BTreeMap::new(), together: Vec::new(), cancel_at: None, fails: |_| false }
     }
 }
 
@@ -46,7 +47,10 @@ impl TrialLauncher for Noisy {
             ("craft", 2048) => 6000,
             _ => 3000,
         };
-        let us = us + self.rng.below(us / if trial.value_bytes == 4096 { 5 } else { 100 });
+        let point = (trial.policy.clone(), trial.value_bytes);
+        let seed = point.1 + point.0.len() as u64;
+        let rng = self.noise.entry(point).or_insert_with(|| Rng::new(seed));
+        let us = us + rng.below(us / if trial.value_bytes == 4096 { 5 } else { 100 });
         Ok(TrialOutcome {
             phases: sample("X", 0, trial.clone(), us).phases,
             ..TrialOutcome::default()
