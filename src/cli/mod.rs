@@ -253,7 +253,7 @@ const EXAMPLES: &str = "\
 Examples:
   Run two YCSB workloads with erasure coding and with replication (one minute):
     distkv sweep --workload a,b --value 64KiB --rate 200mbit --budget 1m
-  Run the built-in experiments and draw their figures (thirteen minutes):
+  Run the built-in experiments and draw their figures (twelve minutes):
     distkv reproduce --profile quick
   Start five nodes on this machine; then, in another terminal, write and read a key:
     distkv cluster --nodes 5 --code 3+2

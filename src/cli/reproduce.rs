@@ -141,7 +141,7 @@ pub fn run(
     let ReproduceArgs { dry_run, wait, .. } = args;
     let request = Request::from(args);
     if request.hosts.is_none() {
-        let trials = defined.plan(request.clone(), &|_| ())?.trials;
+        let trials = while_reading_input(|| defined.plan(request.clone(), &|_| ()))?.trials;
         if trials.iter().any(|trial| trial.parameters().shaper == Shaper::Kernel) {
             gain_kernel_links(request.out.as_deref());
         }

@@ -2,6 +2,7 @@
 
 use crate::cli::CliError;
 use crate::cli::output::notice;
+use crate::cli::signals::while_reading_input;
 use crate::config::ClusterConfig;
 use crate::experiment::let_lead;
 use crate::experiment::sites::{RoundTrips, SiteLayout, site_name};
@@ -34,8 +35,10 @@ impl SiteArgs {
     /// The emulated sites of the nodes of `config`; None without --sites.
     pub(super) fn placed(&self, config: &ClusterConfig) -> Result<Option<Sites>, CliError> {
         let Some(sites) = &self.sites else { return Ok(None) };
-        let table =
-            self.round_trips.as_deref().map_or_else(|| RoundTrips::of_text(""), RoundTrips::read);
+        let table = match &self.round_trips {
+            Some(file) => while_reading_input(|| RoundTrips::read(file)),
+            None => RoundTrips::of_text(""),
+        };
         let [leader, clients] =
             [&self.leader_site, &self.client_site].map(|site| site.as_deref().unwrap_or_default());
         let layout = table.and_then(|table| SiteLayout::new(sites, (leader, clients), &table));

@@ -32,7 +32,7 @@ pub(super) enum TypeError {
     #[error(transparent)]
     Mismatch(serde_json::Error),
     /// A parameter with a unit has a text as its value.
-    #[error("{source}; {key} is a number, or one with a unit of {}", unit.examples())]
+    #[error("{key} must be a number, optionally with one of the units {}", unit.examples())]
     Unit { key: String, unit: Unit, source: serde_json::Error },
 }
 
