@@ -1,6 +1,6 @@
 #!/usr/bin/env bash
 # Checks that programs written for a release still compile, for every crate with released items.
-#   scripts/semver.sh [COMMIT...]     the releases to compare with (8a138071)
+#   scripts/semver.sh [COMMIT...]     the releases to compare with (19aa13a3)
 # That release has all items of the older ones, whose programs in tests/released the tests compile.
 # It needs `cargo install --locked cargo-semver-checks`, and the commits in this clone's history.
 set -euo pipefail
@@ -9,7 +9,7 @@ if ! cargo semver-checks --version >/dev/null 2>&1; then
     echo "cargo-semver-checks is missing: run 'cargo install --locked cargo-semver-checks'" >&2
     exit 2
 fi
-[ $# -gt 0 ] || set -- 8a138071
+[ $# -gt 0 ] || set -- 19aa13a3
 target=$(realpath -m "${CARGO_TARGET_DIR:-target}")/semver
 scratch=$(mktemp -d)
 trap 'rm -rf "$scratch"' EXIT
