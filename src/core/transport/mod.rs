@@ -463,8 +463,8 @@ impl Transport {
         }
     }
 
-    /// Notes that the path to `to` is a hop of a chain for a while. It is widened, because it stands for
-    /// the paths to all followers behind it.
+    /// Notes that the path to `to` is a hop of a chain for a while. It is widened, because it
+    /// stands for the paths to all followers behind it.
     pub(crate) fn note_relay(&mut self, now: Instant, to: SocketAddr) {
         self.widen(now, to);
         if let Some(peer) = self.find(to).and_then(|at| self.peers[at].as_deref_mut()) {
