@@ -12,7 +12,11 @@ pub fn answer(figure: &Figure) -> Option<Draft> {
     let (published, ours): (Vec<_>, Vec<_>) =
         BreakEvenPanel::all(figure).into_iter().partition(|panel| panel.panel.is_published());
     let first = *ours.first()?;
-    let mut sentences = locations(figure);
+    // A location can have several sentences, of which the summary of a run quotes only the first.
+    let mut sentences = Vec::new();
+    for location in locations(figure) {
+        sentences.extend(location.body.split(". ").map(Sentence::new));
+    }
     if let Some(thesis) = published.first() {
         let texts = [thesis_location(thesis.plot), comparison_of_fits(first, thesis.plot)];
         sentences.extend(texts.into_iter().flatten().map(Sentence::new));
@@ -39,6 +43,14 @@ mod tests {
     use super::*;
     use crate::figures::break_even::samples::{GRID, coded_takes, figure, scattered};
     use crate::text::break_even::named_numbers;
+
+    #[test]
+    fn an_interpolated_location_begins_with_a_sentence_that_can_stand_alone() {
+        let draft = answer(&figure(GRID, scattered)).unwrap();
+        let [first, second, _] = &draft.sentences[..] else { panic!("{:?}", draft.sentences) };
+        assert!(first.body.ends_with("from 256 B at 10 Mbit/s"), "{first}");
+        assert!(second.body.starts_with("Interpolated"), "{second}");
+    }
 
     #[test]
     fn wording() {
