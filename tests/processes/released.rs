@@ -1,14 +1,18 @@
-//! Files, data and library programs from 6e9627b, 4a5afaf7, 6f548c75 and 8a138071 still work.
+//! Files, data and library programs from 6e9627b, 4a5afaf7, 6f548c75, 8a138071 and 19aa13a3 still
+//! work.
 //!
 //! The program of the first made `tests/released`: three stopped nodes with the code 2+1 and an
 //! index snapshot, an export, a history, and a result of the load generator. That of the second made
 //! the nodes in `log-4` with the same rows, and the two programs there were its examples. That of the
 //! third made the trials and the nodes in `named-policy`, again with these rows. Their logs and index
-//! snapshots name the policy `flexraft`. That of the last made `dispersal`: nodes with these rows,
-//! of which followers took the long one, and a pack of trials with sites.
+//! snapshots name the policy `flexraft`. That of the fourth made `dispersal`: nodes with these rows,
+//! of which followers took the long one, and a pack of trials with sites. Version 0.1.1 (19aa13a3)
+//! wrote `direct-reads`: nodes with the same rows, and a sweep with direct reads and peaks.
 
 #[path = "../released/log-4/blocking.rs"]
 mod blocking;
+#[path = "../released/direct-reads/program.rs"]
+mod direct_reads;
 #[path = "../released/dispersal/program.rs"]
 mod dispersal;
 #[path = "../released/log-4/local_cluster.rs"]
@@ -52,6 +56,7 @@ fn clusters_of_then_go_on() {
     goes_on(&released("log-4"), "craft");
     goes_on(&released("named-policy"), "flexraft");
     goes_on(&released("dispersal"), "hybrid");
+    goes_on(&released("direct-reads"), "hybrid");
 }
 
 #[test]
@@ -68,6 +73,11 @@ fn a_program_of_the_fourth_release_works() {
 #[test]
 fn a_program_of_the_fifth_release_works() {
     dispersal::main(&released("dispersal/results")).unwrap();
+}
+
+#[test]
+fn a_program_of_version_0_1_1_works() {
+    direct_reads::main(&released("direct-reads/results")).unwrap();
 }
 
 fn goes_on(release: &Path, policy: &str) {

@@ -1,16 +1,19 @@
-//! Results and library programs of the harness from commit c588f4ba still work.
+//! Results and library programs of the harness from commits c588f4ba and 19aa13a3 still work.
 //!
-//! That program ran `x.toml` in `tests/released/labelled`. Its results have parameters and a workload
+//! The first ran `x.toml` in `tests/released/labelled`. Its results have parameters and a workload
 //! as JSON behind their labels. `results-budget` has some trials of the run that it published.
 
 #[path = "../released/labelled/program.rs"]
 mod program;
 
 use super::released::released;
+use super::start::{PROGRAM, told};
 use super::sweep::Folder;
 use distkv::experiment::result::TrialResult;
-use serde_json::json;
+use serde_json::{Value, json};
 use std::fs;
+use std::path::Path;
+use std::process::Command;
 
 #[test]
 fn a_program_with_its_own_launcher_works() {
@@ -55,5 +58,43 @@ fn a_run_with_parameters_behind_its_labels_resumes_and_keeps_its_cells() {
         let is_it =
             |new: &str| row.split(',').zip(new.split(',')).zip(table.split(',')).all(is_kept);
         assert!(table.lines().any(is_it), "{row}\n{table}");
+    }
+}
+
+#[test]
+fn a_run_of_version_0_1_1_is_redrawn_with_all_its_files_and_numbers() {
+    let (old, new) = (released("direct-reads/results"), tempfile::tempdir().unwrap());
+    let mut plot = Command::new(PROGRAM);
+    let (code, said) =
+        told(plot.args(["plot", "--results"]).arg(&old).arg("--out").arg(new.path()));
+    assert_eq!(code, Some(0), "{said}");
+
+    let read = |dir: &Path, name: &Path| fs::read_to_string(dir.join(name)).unwrap();
+    for figure in fs::read_dir(old.join("figures")).unwrap() {
+        let name = Path::new("figures").join(figure.unwrap().file_name());
+        let [before, now] = [&old, new.path()].map(|dir| read(dir, &name));
+        assert!(now.starts_with(before.lines().next().unwrap()), "{}:\n{now}", name.display());
+    }
+    let [before, now] = [&old, new.path()]
+        .map(|dir| serde_json::from_str::<Value>(&read(dir, Path::new("results.json"))).unwrap());
+    assert!(before["points"][0]["peak"]["ops_per_s"]["value"].is_number(), "{before}");
+    assert_contains(&now, &before, "results.json");
+}
+
+/// Asserts that `new` has every value of `old` at the same path. Only notes may be reworded.
+fn assert_contains(new: &Value, old: &Value, path: &str) {
+    match old {
+        Value::Object(fields) => {
+            for (name, value) in fields.iter().filter(|(name, _)| *name != "notes") {
+                assert_contains(&new[name], value, &format!("{path}/{name}"));
+            }
+        }
+        Value::Array(items) => {
+            assert_eq!(new.as_array().map(Vec::len), Some(items.len()), "{path}");
+            for (index, item) in items.iter().enumerate() {
+                assert_contains(&new[index], item, &format!("{path}/{index}"));
+            }
+        }
+        _ => assert_eq!(new, old, "{path}"),
     }
 }
