@@ -2,6 +2,7 @@
 
 use super::start::{PROGRAM, missing, told};
 use serde_json::Value;
+use std::collections::HashMap;
 use std::fs;
 use std::process::Command;
 
@@ -13,31 +14,81 @@ fn claims() -> Vec<Value> {
     all.into_iter().filter(|one| one["check"] != true).collect()
 }
 
+/// The numbers in the table row of `page` that begins with `name`, as they are written.
+fn table_row(page: &str, name: &str) -> Vec<String> {
+    let text = fs::read_to_string(page).unwrap();
+    let row = text.lines().find_map(|line| line.strip_prefix(&format!("| {name} | "))).unwrap();
+    row.trim_end_matches(" |").split(" | ").map(String::from).collect()
+}
+
+/// The mean of `column` over the rows of a CSV file of the chapter that have all `conditions`.
+fn mean_in_chapter(file: &str, column: &str, conditions: &[(&str, &str)]) -> f64 {
+    let text = fs::read_to_string(format!("{RUN}/chapter/{file}")).unwrap();
+    let (header, rows) = text.split_once('\n').unwrap();
+    let values: Vec<f64> = rows
+        .lines()
+        .map(|row| header.split(',').zip(row.split(',')).collect::<HashMap<_, _>>())
+        .filter(|row| conditions.iter().all(|(name, value)| row[name] == *value))
+        .map(|row| row[column].parse().unwrap())
+        .collect();
+    assert!(!values.is_empty(), "{file} has no row with {conditions:?}");
+    values.iter().sum::<f64>() / values.len() as f64
+}
+
+fn assert_rounded_from(cells: &[String], values: &[f64]) {
+    assert_eq!(cells.len(), values.len(), "{cells:?}");
+    for (cell, value) in cells.iter().zip(values) {
+        let digits = cell.split_once('.').map_or(0, |(_, fraction)| fraction.len());
+        assert_eq!(*cell, format!("{value:.digits$}"), "{cells:?}");
+    }
+}
+
 #[test]
 fn the_published_table_of_the_rivals_is_that_of_the_run() {
-    let page = fs::read_to_string("docs/results.md").unwrap();
-    let numbers = fs::read_to_string(format!("{RUN}/figures/e23-rivals.csv")).unwrap();
-    let head: Vec<&str> = numbers.lines().next().unwrap().split(',').collect();
-    let value = head.iter().position(|name| *name == "value").unwrap();
-    let columns = ["puts_per_s", "put_at_1_ms", "put_at_20_ms", "reads_per_s", "sent_per"];
-    for (name, label) in [
-        ("Replication (5x)", "5 copies"),
-        ("Replication (3x)", "3 copies"),
-        ("Chain replication (5x)", "chain"),
-        ("Replication (5x), any-node writes", "5 copies via any node"),
-        ("EC 3+2", "coded 3+2"),
-        ("EC 3+2, any-node writes, direct reads", "coded 3+2 via any node"),
+    for (name, policy, route) in [
+        ("Replication (5x)", "replicate", "leader"),
+        ("Replication (5x), any-node writes", "replicate", "any"),
+        ("Chain replication (5x)", "chain", "leader"),
+        ("EC 3+2", "craft", "leader"),
+        ("EC 3+2, any-node writes, direct reads", "craft", "any"),
     ] {
-        let row = page.lines().find_map(|line| line.strip_prefix(&format!("| {name} | "))).unwrap();
-        let cells = Vec::from_iter(row.trim_end_matches(" |").split(" | "));
-        assert_eq!(cells.len(), columns.len(), "{row}");
-        for (cell, quantity) in cells.into_iter().zip(columns) {
-            let mut rows = numbers.lines().map(|line| Vec::from_iter(line.split(',')));
-            let row = rows.find(|row| row[0].starts_with(quantity) && row[1] == label).unwrap();
-            let measured: f64 = row[value].parse().unwrap();
-            let digits = cell.split_once('.').map_or(0, |(_, fraction)| fraction.len());
-            assert_eq!(cell, format!("{measured:.digits$}"), "{name}: {quantity}");
-        }
+        let values = [("writes", "0"), ("reads", "1")].map(|(quantity, read_share)| {
+            let [policy, route] = [("policy", policy), ("write_to", route)];
+            let point = [policy, route, ("quantity", quantity)];
+            let experiment = ("experiment", "chapter-rivals");
+            let trials = [policy, route, experiment, ("read_share", read_share)];
+            [
+                mean_in_chapter("figures/chapter-rivals.csv", "value", &point),
+                mean_in_chapter("trials.csv", "bound_ops_per_s", &trials),
+            ]
+        });
+        assert_rounded_from(&table_row("docs/results.md", name), values.as_flattened());
+    }
+}
+
+#[test]
+fn the_table_of_the_readme_is_that_of_the_run() {
+    for (name, file, column) in [
+        (
+            "Peak writes per second (16 KiB values, 25 Mbit/s per node)",
+            "figures/chapter-codes.csv",
+            "peak_ops_per_s",
+        ),
+        (
+            "Bytes stored per byte of data",
+            "figures/chapter-storage.csv",
+            "records_after_load_per_user_byte",
+        ),
+    ] {
+        let systems = [("replicate", "1+4"), ("craft", "2+3"), ("craft", "3+2")];
+        let values = systems.map(|(policy, code)| {
+            let mut point = vec![("policy", policy), ("code", code), ("source", "measured")];
+            if column == "peak_ops_per_s" {
+                point.push(("write_to", "leader"));
+            }
+            mean_in_chapter(file, column, &point)
+        });
+        assert_rounded_from(&table_row("README.md", name), &values);
     }
 }
 
