@@ -2,6 +2,7 @@
 
 use crate::storage::{Disk, DiskError, FileInfo};
 use crate::types::Bytes;
+use distkv_store::system::HeldLock;
 use std::collections::BTreeMap;
 use std::fs::{self, File, TryLockError};
 use std::io;
@@ -15,7 +16,7 @@ pub struct ReadDisk {
     files: BTreeMap<String, ReadFile>,
     machine_boot: Option<u64>,
     /// Held so that no node starts in the directory meanwhile.
-    _lock: Option<File>,
+    _lock: Option<HeldLock>,
 }
 
 /// A file with the changes made to it in memory.
@@ -47,6 +48,7 @@ impl ReadDisk {
         if let Some(Err(TryLockError::WouldBlock)) = lock.as_ref().map(File::try_lock_shared) {
             return Err(DiskError::Locked { directory: directory.display().to_string() });
         }
+        let lock = lock.map(HeldLock::new);
         let mut files = BTreeMap::new();
         for entry in fs::read_dir(directory).map_err(failed(directory, "list"))? {
             let path = entry.map_err(failed(directory, "list"))?.path();

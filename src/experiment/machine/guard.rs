@@ -7,9 +7,10 @@
 
 use crate::model::trial::{Parameters, Trial};
 pub use crate::old_names::record::largest_bytes;
+use distkv_store::system::HeldLock;
 use rustix::fs::OFlags;
 use std::fs::{File, OpenOptions, Permissions, TryLockError};
-use std::io::{self, ErrorKind};
+use std::io::{self, BufRead as _, BufReader, ErrorKind};
 use std::os::unix::fs::{MetadataExt as _, OpenOptionsExt as _, PermissionsExt as _};
 use std::path::{Path, PathBuf};
 use thiserror::Error;
@@ -47,7 +48,7 @@ impl GuardError {
 
 /// A lock that reserves this machine until it is dropped.
 #[derive(Debug)]
-pub struct Alone(#[expect(dead_code, reason = "held, not used")] File);
+pub struct Alone(#[expect(dead_code, reason = "held, not used")] HeldLock);
 
 /// Reserves this machine for one run.
 pub fn alone() -> Result<Alone, GuardError> {
@@ -80,7 +81,7 @@ fn take_folder(
         let busy = "another run is writing here: add --wait, or choose a different --out";
         return Err(io(io::Error::new(ErrorKind::WouldBlock, busy)));
     }
-    Ok(Alone(folder))
+    Ok(Alone(HeldLock::new(folder)))
 }
 
 /// Refuses a run that would overtake one which waits to have the machine for itself.
@@ -115,7 +116,7 @@ fn take(path: &Path, lock: fn(&File) -> Result<(), TryLockError>) -> Result<Alon
     let io = |source| GuardError::Io { path: path.to_owned(), source };
     let file = open(path).map_err(io)?;
     match lock(&file) {
-        Ok(()) => Ok(Alone(file)),
+        Ok(()) => Ok(Alone(HeldLock::new(file))),
         Err(TryLockError::WouldBlock) => {
             let holder = holder_of(&file).unwrap_or_else(|| "unknown".to_owned());
             Err(GuardError::Busy { holder, path: path.to_owned() })
@@ -161,19 +162,23 @@ fn open(path: &Path) -> io::Result<File> {
 /// The process that holds the lock, from the kernel's list.
 fn holder_of(file: &File) -> Option<String> {
     let inode = file.metadata().ok()?.ino().to_string();
-    let locks = std::fs::read_to_string("/proc/locks").ok()?;
     // A line is `1: FLOCK  ADVISORY  WRITE 1234 fe:00:5678 0 EOF`; 5678 is the inode.
     let of_line = |line: &str| {
         let words: Vec<&str> = line.split_whitespace().collect();
         let [_, "FLOCK", _, _, holder, place, ..] = words.as_slice() else { return None };
         (place.rsplit(':').next() == Some(&inode)).then(|| (*holder).to_owned())
     };
-    locks.lines().find_map(of_line)
+    // The list is consistent only within one read. A lock that is released between two reads shifts
+    // the later lines, and one of them is skipped. So use large reads, and more than one attempt.
+    (0..TRIES).find_map(|_| {
+        let locks = BufReader::new(File::open("/proc/locks").ok()?);
+        locks.lines().map_while(Result::ok).find_map(|line| of_line(&line))
+    })
 }
 
 /// The cluster file's default of `reserve_bytes`.
 const RESERVE_BYTES: u64 = 192 << 20;
-/// Number of attempts: another process may create or remove the file in between.
+/// Number of attempts at an operation that other processes can interfere with.
 const TRIES: u32 = 10;
 
 /// Returns the free disk space that `trials` need, in bytes: that of the largest trial, plus the
@@ -229,6 +234,37 @@ mod tests {
         assert!(error.contains(&format!("process {}", std::process::id())), "{error}");
         drop(first);
         take(&path).unwrap();
+    }
+
+    /// Runs `check` repeatedly while another thread repeats `disturb`.
+    fn repeat_during(disturb: impl Fn() + Sync, check: impl Fn() + Sync) {
+        std::thread::scope(|scope| {
+            let checks = scope.spawn(|| (0..3_000).for_each(|_| check()));
+            while !checks.is_finished() {
+                disturb();
+            }
+        });
+    }
+
+    #[test]
+    fn the_holder_is_found_while_other_locks_come_and_go() {
+        let dir = tempfile::tempdir().unwrap();
+        let path = dir.path().join("lock");
+        let _first = take(&path).unwrap();
+        let file = File::open(&path).unwrap();
+        repeat_during(
+            || drop(["a", "b", "c"].map(|name| take(&dir.path().join(name)).unwrap())),
+            || assert_eq!(holder_of(&file), Some(std::process::id().to_string())),
+        );
+    }
+
+    #[test]
+    fn a_released_lock_is_free_while_another_thread_starts_programs() {
+        let dir = tempfile::tempdir().unwrap();
+        repeat_during(
+            || assert!(std::process::Command::new("true").status().unwrap().success()),
+            || drop(take(&dir.path().join("lock")).unwrap()),
+        );
     }
 
     #[test]

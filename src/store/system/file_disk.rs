@@ -6,6 +6,7 @@
 use super::descriptors::SHARES;
 use super::direct::{CacheCredit, total_bytes};
 use super::freeing::Freeing;
+use super::held_lock::HeldLock;
 use super::process::entropy;
 use super::segment_file::SegmentFile;
 use super::space;
@@ -48,7 +49,7 @@ pub struct FileDisk {
     pub(crate) long_syncs: Stalls,
     /// The time for which callers have waited for syncs.
     pub(crate) waited: Duration,
-    _lock: File,
+    _lock: HeldLock,
 }
 
 #[derive(Debug)]
@@ -102,7 +103,7 @@ impl FileDisk {
             delays: None,
             long_syncs: Stalls::default(),
             waited: Duration::ZERO,
-            _lock: lock,
+            _lock: HeldLock::new(lock),
         })
     }
 

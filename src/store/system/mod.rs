@@ -8,6 +8,7 @@ mod direct;
 pub mod distance;
 mod file_disk;
 mod freeing;
+mod held_lock;
 pub mod keys;
 pub mod logging;
 pub mod names;
@@ -25,4 +26,6 @@ mod vanished;
 mod write_back;
 
 pub use file_disk::{FileDisk, replace_file};
+#[doc(hidden)]
+pub use held_lock::HeldLock;
 pub use space::free_bytes;
