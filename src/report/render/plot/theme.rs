@@ -238,7 +238,11 @@ impl Entry {
     }
 
     fn usage(&self, earlier: &[Self], is_alike: &dyn Fn(StyleIndex) -> bool) -> Usage {
-        let alike = earlier.iter().filter(|other| is_alike(other.style));
+        // Systems use up the colours unevenly. Parts that avoided them would get the leftovers, such
+        // as two blues side by side.
+        let is_part = |entry: &Self| matches!(entry.subject, Subject::Part(_));
+        let competes = |other: &&Self| !is_part(self) || is_part(other);
+        let alike = earlier.iter().filter(competes).filter(|other| is_alike(other.style));
         Usage {
             in_same_figures: alike.clone().filter(|other| self.shares_figure_with(other)).count(),
             overall: alike.count(),
@@ -334,6 +338,16 @@ mod tests {
                 assert_ne!((style.marker, style.open_half), (own.marker, own.open_half));
             }
         }
+    }
+
+    #[test]
+    fn the_parts_of_a_stacked_bar_look_the_same_beside_any_systems() {
+        let stages = |ids: &[&str]| {
+            Vec::from_iter(styles(ids).into_iter().filter(|(id, _, _)| id == "chapter-stages"))
+        };
+        let alone = stages(&["chapter-stages"]);
+        assert!(alone.len() >= 5, "{alone:?}");
+        assert_eq!(stages(&["chapter-stages", "chapter-codes", "E18", "E23"]), alone);
     }
 
     #[test]
