@@ -6,6 +6,7 @@ use crate::figures::Figure;
 use crate::trials::Trial;
 use distkv_experiment::Experiment;
 use distkv_experiment::folder::DEFAULT_EXPERIMENTS_DIR;
+use distkv_experiment::spec::catalogue::Catalogue;
 use distkv_experiment::spec::{PROFILES, kept, sets_repeats};
 use distkv_store::system::quoting::shell_word;
 use std::collections::{BTreeMap, BTreeSet};
@@ -147,19 +148,25 @@ pub(super) fn to_repeat(run: &Run<'_>, experiments: &[ExperimentReport<'_>]) -> 
 
 /// True if `options` run the experiments with these `names`, and no others.
 fn selects_exactly(run: &Run<'_>, options: &[Given], names: &[&str]) -> bool {
-    // A copy of the default experiments lacks those that were not run.
+    let profile = option_value(options, "--profile").unwrap_or_default();
+    let is_whole_profile = |experiments: &[Experiment], catalogue: &Catalogue| {
+        let in_profile = experiments.iter().filter(|experiment| {
+            catalogue.get(&experiment.id).is_none_or(|entry| !entry.is_aside)
+                && (*experiment).clone().under_profile(profile).is_ok_and(|one| one.repeats > 0)
+        });
+        let expected: BTreeSet<&str> = in_profile.map(Experiment::name).collect();
+        expected == names.iter().copied().collect()
+    };
+    // A copy of the default experiments lacks those that were not run, so ask the built-in ones.
+    // Naming all of a profile instead would measure its superseded experiments in full.
     let default_dir = Path::new(DEFAULT_EXPERIMENTS_DIR);
     if option_value(options, "--experiments").is_none()
         && kept::in_place_of_with(run.dir, default_dir, run.workloads).is_some()
     {
-        return false;
+        return Catalogue::built_in()
+            .is_ok_and(|(experiments, catalogue)| is_whole_profile(&experiments, &catalogue));
     }
-    let profile = option_value(options, "--profile").unwrap_or_default();
-    run.experiments.iter().all(|experiment| {
-        let is_in_profile = run.catalogue.get(&experiment.id).is_none_or(|entry| !entry.is_aside)
-            && experiment.clone().under_profile(profile).is_ok_and(|planned| planned.repeats > 0);
-        is_in_profile == names.contains(&experiment.name())
-    })
+    is_whole_profile(run.experiments, run.catalogue)
 }
 
 /// The options that all `chosen` experiments were run with. If the profile is not among them, it is
