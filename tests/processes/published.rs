@@ -21,9 +21,9 @@ fn table_row(page: &str, name: &str) -> Vec<String> {
     row.trim_end_matches(" |").split(" | ").map(String::from).collect()
 }
 
-/// The mean of `column` over the rows of a CSV file of the chapter that have all `conditions`.
-fn mean_in_chapter(file: &str, column: &str, conditions: &[(&str, &str)]) -> f64 {
-    let text = fs::read_to_string(format!("{RUN}/chapter/{file}")).unwrap();
+/// The mean of `column` over the rows of a CSV file of the run that have all `conditions`.
+fn mean_in_run(file: &str, column: &str, conditions: &[(&str, &str)]) -> f64 {
+    let text = fs::read_to_string(format!("{RUN}/{file}")).unwrap();
     let (header, rows) = text.split_once('\n').unwrap();
     let values: Vec<f64> = rows
         .lines()
@@ -58,8 +58,8 @@ fn the_published_table_of_the_rivals_is_that_of_the_run() {
             let experiment = ("experiment", "chapter-rivals");
             let trials = [policy, route, experiment, ("read_share", read_share)];
             [
-                mean_in_chapter("figures/chapter-rivals.csv", "value", &point),
-                mean_in_chapter("trials.csv", "bound_ops_per_s", &trials),
+                mean_in_run("figures/chapter-rivals.csv", "value", &point),
+                mean_in_run("trials.csv", "bound_ops_per_s", &trials),
             ]
         });
         assert_rounded_from(&table_row("docs/results.md", name), values.as_flattened());
@@ -86,7 +86,7 @@ fn the_table_of_the_readme_is_that_of_the_run() {
             if column == "peak_ops_per_s" {
                 point.push(("write_to", "leader"));
             }
-            mean_in_chapter(file, column, &point)
+            mean_in_run(file, column, &point)
         });
         assert_rounded_from(&table_row("README.md", name), &values);
     }
@@ -160,14 +160,15 @@ fn the_appendix_has_two_pages_with_the_command_and_a_figure_for_each_claim() {
     let (code, said) = told(Command::new(PROGRAM).args(plot).arg(dir.path()));
     assert_eq!(code, Some(0), "{said}");
     let text = fs::read_to_string(dir.path().join("paper/appendix.tex")).unwrap().replace("{}", "");
-    for part in ["logical cores", "reproduce --profile paper", "e1-gain (Fig. 2)", "e19-p99"] {
+    let figures = ["chapter-rivals (Fig. 5)", "e18-throughput"];
+    for part in ["logical cores", "reproduce --profile paper"].into_iter().chain(figures) {
         assert!(text.contains(part), "{part} is not in:\n{text}");
     }
-    // The folder has moved, so the command names the experiments of which it has copies.
-    assert!(text.contains("--only value-size,") && text.contains("rivals"), "{text}");
+    // The folder has moved, but it still holds a whole profile, whose plan --only would change.
+    assert!(text.contains("--profile paper --seed 1 --out"), "{text}");
     assert!(!text.contains("unknown"), "{text}");
-    // The figure of the baselines is at 50 Mbit/s, and four predictions are about 200 Mbit/s.
-    assert_eq!(text.matches("& none").count(), 4, "{text}");
+    // The supplement draws no figures of the experiments that the chapter supersedes.
+    assert_eq!(text.matches("& none").count(), 19, "{text}");
     assert!(claims().iter().all(|claim| text.contains(claim["name"].as_str().unwrap())));
     let mut latex = Command::new("pdflatex");
     latex.args(["-halt-on-error", "appendix.tex"]).current_dir(dir.path().join("paper"));

@@ -397,7 +397,7 @@ mod tests {
     #[test]
     fn the_published_runs_are_wholly_in_the_present_wording() {
         let present = PresentWording::new().unwrap();
-        for run in ["", "chapter", "kernel-links", "other-stores"] {
+        for run in ["", "kernel-links", "other-stores"] {
             let run = published().join(run);
             let kept = reworded_at(&run.join("definitions/experiments"));
             for (experiment, entry) in kept.experiments.iter().zip(&kept.catalogue.entries) {

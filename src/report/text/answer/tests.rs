@@ -158,7 +158,7 @@ fn answers_of_the_published_runs() {
     let published = Path::new(env!("CARGO_MANIFEST_DIR")).join("../../results/published");
     let (experiments, catalogue) = Catalogue::built_in().unwrap();
     let mut text = String::new();
-    for folder in ["", "chapter", "kernel-links", "other-stores"] {
+    for folder in ["", "kernel-links", "other-stores"] {
         let path = published.join(folder).join("trials");
         let trials = Trial::from_results(&TrialResult::read_noting(&path, &|_| ()).unwrap());
         let figures = build_all(&experiments, &catalogue, &trials).unwrap();
