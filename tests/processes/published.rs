@@ -154,7 +154,7 @@ fn compare_names_the_claim_that_a_run_has_not_reproduced() {
 
 #[test]
 #[ignore = "long"]
-fn the_appendix_has_two_pages_with_the_command_and_a_figure_for_each_claim() {
+fn the_appendix_has_two_pages_with_the_command_and_every_claim() {
     let dir = tempfile::tempdir().unwrap();
     let plot = ["plot", "--paper", "--results", RUN, "--out"];
     let (code, said) = told(Command::new(PROGRAM).args(plot).arg(dir.path()));

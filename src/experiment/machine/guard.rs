@@ -169,7 +169,8 @@ fn holder_of(file: &File) -> Option<String> {
         (place.rsplit(':').next() == Some(&inode)).then(|| (*holder).to_owned())
     };
     // The list is consistent only within one read. A lock that is released between two reads shifts
-    // the later lines, and one of them is skipped. So use large reads, and more than one attempt.
+    // the later lines, and one of them is skipped. The buffer takes a short list in one read, and
+    // a long one may need several attempts.
     (0..TRIES).find_map(|_| {
         let locks = BufReader::new(File::open("/proc/locks").ok()?);
         locks.lines().map_while(Result::ok).find_map(|line| of_line(&line))
@@ -236,12 +237,12 @@ mod tests {
         take(&path).unwrap();
     }
 
-    /// Runs `check` repeatedly while another thread repeats `disturb`.
-    fn repeat_during(disturb: impl Fn() + Sync, check: impl Fn() + Sync) {
+    /// Repeats `check` for as long as another thread needs to call `disturb` so many `times`.
+    fn repeat_during(times: u32, disturb: impl Fn() + Sync, check: impl Fn()) {
         std::thread::scope(|scope| {
-            let checks = scope.spawn(|| (0..3_000).for_each(|_| check()));
-            while !checks.is_finished() {
-                disturb();
+            let disturbing = scope.spawn(|| (0..times).for_each(|_| disturb()));
+            while !disturbing.is_finished() {
+                check();
             }
         });
     }
@@ -253,6 +254,7 @@ mod tests {
         let _first = take(&path).unwrap();
         let file = File::open(&path).unwrap();
         repeat_during(
+            10_000,
             || drop(["a", "b", "c"].map(|name| take(&dir.path().join(name)).unwrap())),
             || assert_eq!(holder_of(&file), Some(std::process::id().to_string())),
         );
@@ -262,6 +264,7 @@ mod tests {
     fn a_released_lock_is_free_while_another_thread_starts_programs() {
         let dir = tempfile::tempdir().unwrap();
         repeat_during(
+            100,
             || assert!(std::process::Command::new("true").status().unwrap().success()),
             || drop(take(&dir.path().join("lock")).unwrap()),
         );

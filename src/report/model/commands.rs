@@ -149,7 +149,7 @@ pub(super) fn to_repeat(run: &Run<'_>, experiments: &[ExperimentReport<'_>]) -> 
 /// True if `options` run the experiments with these `names`, and no others.
 fn selects_exactly(run: &Run<'_>, options: &[Given], names: &[&str]) -> bool {
     let profile = option_value(options, "--profile").unwrap_or_default();
-    let is_whole_profile = |experiments: &[Experiment], catalogue: &Catalogue| {
+    let profile_has_these_names = |experiments: &[Experiment], catalogue: &Catalogue| {
         let in_profile = experiments.iter().filter(|experiment| {
             catalogue.get(&experiment.id).is_none_or(|entry| !entry.is_aside)
                 && (*experiment).clone().under_profile(profile).is_ok_and(|one| one.repeats > 0)
@@ -158,15 +158,16 @@ fn selects_exactly(run: &Run<'_>, options: &[Given], names: &[&str]) -> bool {
         expected == names.iter().copied().collect()
     };
     // A copy of the default experiments lacks those that were not run, so ask the built-in ones.
-    // Naming all of a profile instead would measure its superseded experiments in full.
+    // Listing a whole profile with `--only` would run its superseded experiments in full.
     let default_dir = Path::new(DEFAULT_EXPERIMENTS_DIR);
     if option_value(options, "--experiments").is_none()
         && kept::in_place_of_with(run.dir, default_dir, run.workloads).is_some()
     {
-        return Catalogue::built_in()
-            .is_ok_and(|(experiments, catalogue)| is_whole_profile(&experiments, &catalogue));
+        return Catalogue::built_in().is_ok_and(|(experiments, catalogue)| {
+            profile_has_these_names(&experiments, &catalogue)
+        });
     }
-    is_whole_profile(run.experiments, run.catalogue)
+    profile_has_these_names(run.experiments, run.catalogue)
 }
 
 /// The options that all `chosen` experiments were run with. If the profile is not among them, it is
