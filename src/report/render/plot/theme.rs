@@ -341,13 +341,19 @@ mod tests {
     }
 
     #[test]
-    fn the_parts_of_a_stacked_bar_look_the_same_beside_any_systems() {
-        let stages = |ids: &[&str]| {
-            Vec::from_iter(styles(ids).into_iter().filter(|(id, _, _)| id == "chapter-stages"))
+    fn parts_take_their_colours_in_order_whatever_the_series_of_other_figures_use() {
+        let entry = |subject, figure, colour| Entry {
+            subject,
+            figures: BTreeSet::from([figure]),
+            style: StyleIndex { colour, form: 0 },
         };
-        let alone = stages(&["chapter-stages"]);
-        assert!(alone.len() >= 5, "{alone:?}");
-        assert_eq!(stages(&["chapter-stages", "chapter-codes", "E18", "E23"]), alone);
+        let mut earlier = vec![entry(Subject::Series("series".to_owned()), 0, PART_COLOURS[0])];
+        for expected in PART_COLOURS {
+            let part = entry(Subject::Part(format!("part {expected}")), 1, 0);
+            let style = part.choose_style(&earlier);
+            assert_eq!(style.colour, expected);
+            earlier.push(Entry { style, ..part });
+        }
     }
 
     #[test]
