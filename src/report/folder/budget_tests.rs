@@ -388,9 +388,12 @@ fn assert_short_answers(run_name: &str, report: &Report<'_>) {
     let mut answered = report.answered();
     answered.retain(|experiment| !experiment.figures.is_empty());
     assert!(!answered.is_empty(), "{run_name}");
-    for sentences in answered.iter().map(|experiment| &experiment.answer.sentences) {
+    for experiment in answered {
+        let sentences = &experiment.answer.sentences;
         let is_short = |text: &String| text.split(' ').count() <= 32 && !text.contains(';');
-        assert!(sentences.len() <= 3 && sentences.iter().all(is_short), "{sentences:?}");
+        assert!(sentences.iter().all(is_short), "{sentences:?}");
+        // A section of the chapter has a whole paragraph.
+        assert!(experiment.section.is_some() || sentences.len() <= 3, "{sentences:?}");
     }
 }
 

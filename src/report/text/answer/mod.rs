@@ -25,7 +25,7 @@ use super::results::NamedResult;
 use crate::analysis::contrast::Contrasts;
 use crate::analysis::dataset::Dataset;
 use crate::analysis::figure::FigureAnalysis;
-use crate::figures::Figure;
+use crate::figures::{Figure, ids};
 use crate::format::listed;
 use crate::format::table::Table;
 use crate::trials::Trial;
@@ -85,13 +85,14 @@ struct Draft {
 
 pub fn answer(evidence: Evidence<'_>) -> AnswerText {
     let Evidence { experiment, entry, figures, trials, .. } = evidence;
-    let mut blocks = entry.map(|entry| Blocks::resolve(entry, figures)).unwrap_or_default();
+    let main = figures[0].figure;
+    let written = entry.filter(|_| plots_main_metric(experiment, main));
+    let mut blocks = written.map(|entry| Blocks::resolve(entry, figures)).unwrap_or_default();
     let results = named::results(&blocks);
     // The sentences of a file speak of its own setup.
     if experiment.has_overridden_parameters() {
         blocks = Blocks::default();
     }
-    let main = figures[0].figure;
     let own = special_answer(figures, trials, &blocks)
         .or_else(|| written_answer(evidence, &blocks))
         .or_else(|| stages_answer(evidence));
@@ -113,6 +114,16 @@ pub fn answer(evidence: Evidence<'_>) -> AnswerText {
     let caveat = reliability::implausibility(main).or(caveat);
     let sentences = sentences.iter().chain(&caveat).map(Sentence::to_string).collect();
     AnswerText { sentences, has_caveat: caveat.is_some(), results, table, terminal_table, notes }
+}
+
+/// False if `figure` stands in for a main figure that is not drawn, and plots another metric than
+/// the one that the file's sentences name.
+fn plots_main_metric(experiment: &Experiment, figure: &Figure) -> bool {
+    let specs = &experiment.figures;
+    let id = ids::without_peak(&figure.id).unwrap_or(&figure.id);
+    let main = specs.iter().find(|spec| spec.adjusted.paper).or(specs.first());
+    let drawn = specs.iter().find(|spec| spec.id == id);
+    main.zip(drawn).is_none_or(|(main, drawn)| main.y == drawn.y)
 }
 
 /// The contrasts of a figure that is drawn without its experiment, in words.

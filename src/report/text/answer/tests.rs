@@ -151,6 +151,17 @@ fn a_named_block_has_its_numbers_whether_or_not_its_sentence_applies() {
     }
 }
 
+#[test]
+fn a_sentence_about_throughput_is_not_filled_from_a_figure_of_latency() {
+    let (experiments, mut figures) = crate::figures::samples::built_in(&["E4"]);
+    let (_, catalogue) = Catalogue::built_in().unwrap();
+    let entry = catalogue.get("E4");
+    figures.retain(|figure| figure.id == "e4-p99");
+    let of_latency = plain(&answer_from(&experiments[0], entry, &figures, &[]));
+    assert!(of_latency.contains("p99 write latency"), "{of_latency}");
+    assert_eq!(of_latency, plain(&answer_from(&experiments[0], None, &figures, &[])));
+}
+
 /// The published trials are real data for every built-in question.
 #[test]
 #[ignore = "long"]

@@ -132,7 +132,8 @@ pub fn comparison_of_fits(ours: BreakEvenPanel<'_>, thesis: &BreakEven) -> Optio
     };
     found.retain(|found| found.system == system);
     found.truncate(2);
-    let clauses: Vec<String> = found.iter().map(discrepancy_clause).collect();
+    let clauses: Vec<String> =
+        found.iter().enumerate().map(|(index, one)| discrepancy_clause(one, index == 0)).collect();
     Some(format!(
         "The fits differ most for {}, whose {}",
         ours.names()[system],
@@ -140,7 +141,7 @@ pub fn comparison_of_fits(ours: BreakEvenPanel<'_>, thesis: &BreakEven) -> Optio
     ))
 }
 
-fn discrepancy_clause(found: &Discrepancy) -> String {
+fn discrepancy_clause(found: &Discrepancy, names_the_studies: bool) -> String {
     let name = match found.term {
         Term::Fixed => "fixed latency",
         Term::PerByte => "time per byte",
@@ -148,11 +149,12 @@ fn discrepancy_clause(found: &Discrepancy) -> String {
         Term::Headers => "header size",
     };
     let unit = found.term.unit().map(|unit| format!(" {unit}")).unwrap_or_default();
-    format!(
-        "{name} is {}{unit} in the thesis and {}{unit} here",
-        coefficient_text(found.theirs),
-        coefficient_text(found.ours)
-    )
+    let (theirs, ours) = (coefficient_text(found.theirs), coefficient_text(found.ours));
+    if names_the_studies {
+        format!("{name} is {theirs}{unit} in the thesis and {ours}{unit} here")
+    } else {
+        format!("{name} is {theirs}{unit} against {ours}{unit}")
+    }
 }
 
 /// The outermost `crossings`, and the side on which the `subject` is faster.
