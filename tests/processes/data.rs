@@ -104,6 +104,8 @@ fn a_steady_state_includes_the_cleaning_and_the_allocated_space() {
         assert!(disk.iter().any(is_it), "{said}");
     }
     assert!(folder.run("sweep --data 1GB --budget 1m", 1).contains("give at least --budget"));
+    let refusal = folder.run("sweep --data 1GB --budget 121s", 1);
+    assert!(refusal.contains("--budget 121s is too small"), "{refusal}");
     assert!(folder.run("sweep --data 9000GB --budget 2500h --dry-run", 1).contains("free"));
 }
 

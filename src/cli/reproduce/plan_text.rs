@@ -1,6 +1,6 @@
 //! Prints the plan of a run before it begins.
 
-use crate::experiment::effort::budget_text;
+use crate::experiment::effort::{budget_text, exact_budget_text};
 use crate::experiment::{Experiment, Plan, Trial, runner};
 use std::collections::BTreeSet;
 
@@ -174,7 +174,11 @@ fn print_foreign(plan: &Plan) {
 /// The precision and the budget at which the run stops adding repeats.
 fn goal_text(plan: &Plan) -> String {
     let percent = (plan.request.wanted_precision() * 1e3).round() / 10.0;
-    let goal = format!("±{percent} % or {}", budget_text(plan.allowed_time()));
+    let budget = match plan.request.budget {
+        Some(given) => exact_budget_text(given),
+        None => budget_text(plan.allowed_time()),
+    };
+    let goal = format!("±{percent} % or {budget}");
     match plan.allowed_time_of_chapter() {
         Some(time) => format!("{goal}, of which the chapter gets the first {}", budget_text(time)),
         None => goal,

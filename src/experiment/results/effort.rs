@@ -85,4 +85,11 @@ pub fn budget_text(time: Duration) -> String {
     if seconds < 120 { format!("{seconds}s") } else { format!("{}m", seconds.div_ceil(60)) }
 }
 
+/// Formats a budget that was given, without rounding it to minutes: `130s`, but `3m`.
+#[doc(hidden)]
+pub fn exact_budget_text(time: Duration) -> String {
+    let seconds = time.as_secs_f64();
+    if seconds % 60.0 == 0.0 { budget_text(time) } else { format!("{seconds}s") }
+}
+
 const FILE: &str = "effort.json";

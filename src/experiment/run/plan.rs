@@ -11,7 +11,7 @@ use crate::model::result::TrialResult;
 use crate::model::trial::compared::comparisons;
 use crate::model::trial::{Parameters, Trial, TrialTarget};
 use crate::results::atomic_file::ResultError;
-use crate::results::effort::{Efforts, budget_text};
+use crate::results::effort::{Efforts, budget_text, exact_budget_text};
 use crate::spec::catalogue::Catalogue;
 use crate::spec::figure::{FigureKind, FigureSpec};
 use crate::spec::folder::USUAL;
@@ -256,7 +256,7 @@ impl Plan {
         Err(PlanError::Refused(format!(
             "{name} {} is too small for a first round of every point: give at least --budget {}, \
              or ask for fewer experiments or values{also}",
-            budget_text(budget),
+            exact_budget_text(budget),
             budget_text(least)
         )))
     }

@@ -3,7 +3,7 @@
 use super::plan::PlanError;
 use super::share::Share;
 use crate::model::trial::Trial;
-use crate::results::effort::budget_text;
+use crate::results::effort::exact_budget_text;
 use crate::spec::catalogue::Catalogue;
 use crate::spec::folder::USUAL;
 use crate::spec::overrides::Overrides;
@@ -89,7 +89,7 @@ impl Request {
         options.extend(self.set.iter().map(|set| option("--set", set.clone())));
         options
             .extend(self.claim_repeats.map(|count| option("--claim-repeats", count.to_string())));
-        options.extend(self.budget.map(|time| option("--budget", budget_text(time))));
+        options.extend(self.budget.map(|time| option("--budget", exact_budget_text(time))));
         let percent = |share: f64| format!("{}%", (share * 1e6).round() / 1e4);
         options.extend(self.precision.map(|share| option("--precision", percent(share))));
         options.push(option("--seed", self.seed.to_string()));
