@@ -47,7 +47,7 @@ for group in "${groups[@]}"; do
 done
 
 # All groups measure the same window, and each is under load before and throughout it.
-start=$((EPOCHSECONDS + 2)) benches=()
+start=$((EPOCHSECONDS + 4)) benches=()
 for group in "${groups[@]}"; do
     bench "$group" --phase run --start-at $start --warmup "$((DISTKV_WARMUP_MS + 1))ms" \
         --duration "${DISTKV_DURATION_MS}ms" >"$group.run" &
