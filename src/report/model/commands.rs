@@ -151,8 +151,9 @@ fn selects_exactly(run: &Run<'_>, options: &[Given], names: &[&str]) -> bool {
     let profile = option_value(options, "--profile").unwrap_or_default();
     let profile_has_these_names = |experiments: &[Experiment], catalogue: &Catalogue| {
         let in_profile = experiments.iter().filter(|experiment| {
-            catalogue.get(&experiment.id).is_none_or(|entry| !entry.is_aside)
-                && (*experiment).clone().under_profile(profile).is_ok_and(|one| one.repeats > 0)
+            let is_aside = catalogue.get(&experiment.id).is_some_and(|entry| entry.is_aside);
+            let adjusted = Experiment::clone(experiment).under_profile(profile);
+            !is_aside && adjusted.is_ok_and(|adjusted| adjusted.repeats > 0)
         });
         let expected: BTreeSet<&str> = in_profile.map(Experiment::name).collect();
         expected == names.iter().copied().collect()

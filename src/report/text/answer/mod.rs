@@ -86,8 +86,10 @@ struct Draft {
 pub fn answer(evidence: Evidence<'_>) -> AnswerText {
     let Evidence { experiment, entry, figures, trials, .. } = evidence;
     let main = figures[0].figure;
-    let written = entry.filter(|_| plots_main_metric(experiment, main));
-    let mut blocks = written.map(|entry| Blocks::resolve(entry, figures)).unwrap_or_default();
+    let mut blocks = match entry {
+        Some(entry) if plots_main_metric(experiment, main) => Blocks::resolve(entry, figures),
+        _ => Blocks::default(),
+    };
     let results = named::results(&blocks);
     // The sentences of a file speak of its own setup.
     if experiment.has_overridden_parameters() {
