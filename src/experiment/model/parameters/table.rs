@@ -100,7 +100,9 @@ parameters! {
     /// Whether to measure peak throughput. The point then gets a load curve, and each trial
     /// measures `peak_ops_per_s` at the best client count of that curve. All other metrics come
     /// from the run with `clients` clients.
-    peak: bool = false, of(scope::PEAKS).unsaid().column_group(32);
+    peak: bool = false,
+        of(scope::PEAKS).unsaid().column_group(32)
+            .names(&[("true", "with peak search"), ("false", "without peak search")]);
     /// The fraction of operations that are reads. The others write whole records.
     read_share: f64 = 0.0,
         of(scope::MIXED).least(0).most(1).axis("read ratio")
@@ -131,7 +133,9 @@ parameters! {
     workload: String = String::new(), of(scope::ALL).axis("workload").caption("workload {}");
     /// Whether the records of a YCSB workload are resized to `value_bytes`. They get fewer fields
     /// if that size is not a multiple of the field count.
-    resize_records: bool = false, of(scope::FIELDS).unsaid().column_group(36);
+    resize_records: bool = false,
+        of(scope::FIELDS).unsaid().column_group(36)
+            .names(&[("true", "resized records"), ("false", "standard records")]);
     /// The number of operations to replay from the start of a trace; 0 selects a length that suits
     /// a short trial.
     trace_operations: u64 = 0,
@@ -360,7 +364,7 @@ parameters! {
     /// The duration of the measurement, in milliseconds.
     duration_ms: u64 = 1500,
         of(scope::TIMED).most(WEEK_MS).axis("measured time").seconds()
-            .caption("at least {} measured per trial");
+            .caption("at least {} measured per trial").zero("0 s", "no timed phase");
     /// The random seed of the workload and of the emulated network. A run derives it from `--seed`.
     seed: u64 = 0, of(scope::SEEDED).unsaid();
     /// The execution environment: real processes (`processes`) or simulation (`sim`).

@@ -106,9 +106,10 @@ impl Parameter<'_> {
         }
     }
 
-    /// A value as a phrase that stands alone: `5 % packet loss`. It is empty for an empty name.
+    /// A value as a phrase that stands alone: `5 % packet loss`. It is empty for an empty name or
+    /// list.
     pub fn term(&self, value: &Value) -> String {
-        if value.is_null() || value == "" {
+        if value.is_null() || value == "" || value.as_array().is_some_and(Vec::is_empty) {
             return String::new();
         }
         if let Some([_, phrase]) = self.zero
@@ -116,7 +117,7 @@ impl Parameter<'_> {
         {
             return phrase.to_owned();
         }
-        if value.is_number()
+        if (value.is_number() || value.is_boolean())
             && let Some(name) = self.value_name(value)
         {
             return name.to_owned();
@@ -200,6 +201,22 @@ mod tests {
     }
 
     #[test]
+    fn no_phrase_has_a_gap_or_a_bare_boolean() {
+        let defaults = Parameters::default().by_name();
+        for row in PARAMETERS {
+            let values = match &defaults[row.name] {
+                Value::Bool(_) => vec![json!(false), json!(true)],
+                default => vec![default.clone()],
+            };
+            for value in values {
+                let text = row.term(&value);
+                let is_raw = ["  ", "true", "false"].iter().any(|part| text.contains(part));
+                assert!(!is_raw, "{}: {text}", row.name);
+            }
+        }
+    }
+
+    #[test]
     fn a_value_has_a_written_form_a_shown_form_and_a_phrase() {
         for (key, value, texts) in [
             ("nodes", json!(5), ["N=5", "5 nodes", "5 nodes"]),
@@ -212,6 +229,7 @@ mod tests {
             ("read_from", json!("shards"), ["direct reads"; 3]),
             ("client_site", json!("east-us"), ["east-us", "East US", "clients in East US"]),
             ("workload", json!("a"), ["a", "A", "workload A"]),
+            ("duration_ms", json!(0), ["0 s", "0 s", "no timed phase"]),
         ] {
             let row = Parameter::named(key);
             assert_eq!([row.value_text(&value), row.shown_text(&value), row.term(&value)], texts);

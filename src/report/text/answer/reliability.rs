@@ -23,7 +23,7 @@ const PEAK_LIMITS: [PeakLimit; 4] = [
     },
     PeakLimit {
         note: Note::MOST_CLIENTS,
-        remedy: "allow 4N clients with --set clients=N --set peak=true",
+        remedy: "use --set clients=N --set peak=true, which tries up to 4N clients",
     },
     PeakLimit { note: Note::PEAK_OF_RECORDS, remedy: "use --set records=N, 8 per reading client" },
 ];
