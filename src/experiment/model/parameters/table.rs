@@ -102,7 +102,7 @@ parameters! {
     /// from the run with `clients` clients.
     peak: bool = false,
         of(scope::PEAKS).unsaid().column_group(32)
-            .names(&[("true", "with peak search"), ("false", "without peak search")]);
+            .names(&[("true", "peak search"), ("false", "no peak search")]);
     /// The fraction of operations that are reads. The others write whole records.
     read_share: f64 = 0.0,
         of(scope::MIXED).least(0).most(1).axis("read ratio")
@@ -364,7 +364,7 @@ parameters! {
     /// The duration of the measurement, in milliseconds.
     duration_ms: u64 = 1500,
         of(scope::TIMED).most(WEEK_MS).axis("measured time").seconds()
-            .caption("at least {} measured per trial").zero("0 s", "no timed phase");
+            .caption("at least {} measured per trial").names(&[("0", "no minimum duration")]);
     /// The random seed of the workload and of the emulated network. A run derives it from `--seed`.
     seed: u64 = 0, of(scope::SEEDED).unsaid();
     /// The execution environment: real processes (`processes`) or simulation (`sim`).

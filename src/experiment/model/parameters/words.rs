@@ -106,11 +106,13 @@ impl Parameter<'_> {
         }
     }
 
-    /// A value as a phrase that stands alone: `5 % packet loss`. It is empty for an empty name or
-    /// list.
+    /// A value as a phrase that stands alone: `5 % packet loss`. It is empty for an empty name.
     pub fn term(&self, value: &Value) -> String {
-        if value.is_null() || value == "" || value.as_array().is_some_and(Vec::is_empty) {
+        if value.is_null() || value == "" {
             return String::new();
+        }
+        if value.as_array().is_some_and(Vec::is_empty) {
+            return format!("no {}", self.name_text());
         }
         if let Some([_, phrase]) = self.zero
             && *value == 0.0
@@ -229,7 +231,8 @@ mod tests {
             ("read_from", json!("shards"), ["direct reads"; 3]),
             ("client_site", json!("east-us"), ["east-us", "East US", "clients in East US"]),
             ("workload", json!("a"), ["a", "A", "workload A"]),
-            ("duration_ms", json!(0), ["0 s", "0 s", "no timed phase"]),
+            ("duration_ms", json!(0), ["0 s", "0 s", "no minimum duration"]),
+            ("node_delays_ms", json!([]), ["[]", "", "no added delay by node"]),
         ] {
             let row = Parameter::named(key);
             assert_eq!([row.value_text(&value), row.shown_text(&value), row.term(&value)], texts);
