@@ -206,10 +206,9 @@ mod tests {
     fn no_phrase_has_a_gap_or_a_bare_boolean() {
         let defaults = Parameters::default().by_name();
         for row in PARAMETERS {
-            let values = match &defaults[row.name] {
-                Value::Bool(_) => vec![json!(false), json!(true)],
-                default => vec![default.clone()],
-            };
+            let default = defaults[row.name].clone();
+            let values =
+                if default.is_boolean() { vec![json!(false), json!(true)] } else { vec![default] };
             for value in values {
                 let text = row.term(&value);
                 let is_raw = ["  ", "true", "false"].iter().any(|part| text.contains(part));
