@@ -93,7 +93,7 @@ impl ClientMachine {
         let silence = if self.is_new() {
             self.timeouts.client_first_answer
         } else if self.operations.get(&token).is_some_and(|operation| operation.is_spread) {
-            self.timeouts.client_entry_look
+            self.timeouts.client_entry_check
         } else {
             self.timeouts.client_silence
         };

@@ -64,7 +64,7 @@ impl ClientMachine {
     /// Looks at the `attempt` of `token`, which is not answered yet.
     pub(super) fn watch_entry_node(&mut self, now: Instant, token: Token, attempt: OperationState) {
         let OperationState::Sent { member, message, .. } = attempt else { return };
-        let interval = self.timeouts.client_entry_look;
+        let interval = self.timeouts.client_entry_check;
         let (health, address) = (&self.health[member], self.members[member].address);
         let is_silent = self.transport.silence(now, address) >= interval
             && !self.transport.is_in_line(address, message);

@@ -73,8 +73,8 @@ timeouts! { |election, resend|
     /// such a member waits for no lost one.
     lost_member = (election * 16).max(Duration::from_secs(10)),
 
-    /// The leader looks so often for followers that hold up a value.
-    lateness_look = election / 50,
+    /// The leader checks so often for followers that hold up a value.
+    lateness_check = election / 50,
     /// Under an adaptive policy, others get more shards in place of a follower that is silent for so
     /// long. An error costs only a few shards.
     late_adaptive = election / 20,
@@ -94,8 +94,8 @@ timeouts! { |election, resend|
     /// The leader's transport has a value at most this long after its proposal.
     handed_over = resend,
 
-    /// The leader looks so often at followers that lag.
-    straggler_look = election / 100,
+    /// The leader checks so often on followers that lag.
+    straggler_check = election / 100,
     /// Clients do not wait for a follower that has been silent for so long.
     straggler_silence = election / 4,
     /// Nor do they wait for one that has got nothing for so long, beside the time of the next value.
@@ -115,8 +115,8 @@ timeouts! { |election, resend|
     /// It is then sent no values for twice this time, and twice as long each further time.
     straggler_rest = election * 10,
 
-    /// A node looks so often at the puts that it disperses or buffers.
-    dispersal_look = election / 50,
+    /// A node checks so often on the puts that it disperses or buffers.
+    dispersal_check = election / 50,
     /// An entry node asks the leader to decline a put that is not proposed so long after its shards
     /// have arrived.
     dispersal_overdue = election / 2,
@@ -129,9 +129,9 @@ timeouts! { |election, resend|
     /// A client sends ordered writes one at a time for so long after a node could not read their order.
     client_order_pause = election * 10,
     /// It widens the path to a member whose shards of a chosen value have waited for so long.
-    lingering_widened = election / 2,
+    shard_widening = election / 2,
     /// It drops such shards after this time, and the member fetches the value.
-    lingering = election * 8,
+    shard_deadline = election * 8,
     /// The members have this time to give recalled shards back.
     recall_from_members = election / 4,
     /// The entry node then has this time to send the whole value, before the leader campaigns.
@@ -166,7 +166,7 @@ timeouts! { |election, resend|
     client_doubt = election / 4,
     /// It leaves an entry node that is silent for so long. The entry node replaces silent members
     /// sooner.
-    client_entry_look = election / 4,
+    client_entry_check = election / 4,
     /// It sends all puts to the leader for so long after a node could not take one.
     client_entry_pause = election * 2,
     /// It sends a lagging node no puts or reads for so long, since each try waits on that node's link.
@@ -205,7 +205,7 @@ mod tests {
                 (
                     "more shards are sent before a follower counts as dead",
                     &[
-                        t.lateness_look,
+                        t.lateness_check,
                         t.late_adaptive,
                         t.late_dispersed,
                         t.late_copies,
@@ -215,11 +215,16 @@ mod tests {
                 ("a relay is bypassed before it counts as dead", &[t.relay_slack, t.election]),
                 (
                     "clients stop waiting for a silent follower before it counts as dead",
-                    &[t.straggler_look, t.straggler_silence, t.election],
+                    &[t.straggler_check, t.straggler_silence, t.election],
                 ),
                 (
                     "an entry node tries more shards before its client or its leader gives up",
-                    &[t.dispersal_look, t.late_dispersed, t.client_entry_look, t.dispersal_overdue],
+                    &[
+                        t.dispersal_check,
+                        t.late_dispersed,
+                        t.client_entry_check,
+                        t.dispersal_overdue,
+                    ],
                 ),
                 (
                     "a recall ends while the entry node still has the value",
@@ -227,7 +232,7 @@ mod tests {
                 ),
                 (
                     "clients are slowed before shards are dropped, and those while still awaited",
-                    &[t.lingering_widened, t.straggler_slack * 2, t.lingering, t.dispersal * 2],
+                    &[t.shard_widening, t.straggler_slack * 2, t.shard_deadline, t.dispersal * 2],
                 ),
                 (
                     "a read asks all peers before it is given up, and a repair waits longer",

@@ -8,7 +8,7 @@ use super::catch_up::{self, CatchUp};
 use super::coders::Coders;
 use super::health::ChangeOfFollowers;
 use super::message::{DispersalId, DispersalMessage, Message};
-use super::spreading::{self, Plan, Resend, Route, Told};
+use super::spreading::{self, Notice, Plan, Resend, Route};
 use super::{Output, Paxos, ReadPurpose, Role};
 use crate::time::Instant;
 use crate::types::{ShardSet, Slot};
@@ -167,11 +167,11 @@ impl Paxos {
     /// Returns the next message about a dispersal or, after those, for a chain.
     pub(crate) fn poll_spread(&mut self) -> Option<Spread> {
         if let Some(outgoing) = self.spreading.poll_outgoing() {
-            let message = match outgoing.told {
-                Told::Accept { value, is_counted } => {
+            let message = match outgoing.notice {
+                Notice::Accept { value, is_counted } => {
                     DispersalMessage::AcceptBuffered { meta: value.into_value().meta, is_counted }
                 }
-                Told::Step(message) => {
+                Notice::Step(message) => {
                     let is_accept = matches!(message, DispersalMessage::AcceptBuffered { .. });
                     assert!(!is_accept, "only a proposal makes an Accept");
                     message
@@ -214,7 +214,7 @@ impl Paxos {
             return;
         }
         let (health, view, spreading) = self.health_mut();
-        let Some(change) = health.look_at_stragglers(now, view, &spreading.replicator) else {
+        let Some(change) = health.check_stragglers(now, view, &spreading.replicator) else {
             return;
         };
         if self.health.followers.is_any_awaited() {
@@ -244,7 +244,7 @@ impl Paxos {
     /// Sends more shards in place of late followers, and whole values around late relays.
     pub(super) fn tick_lateness(&mut self, now: Instant) {
         let (spreading, context, _) = self.spreading_mut();
-        let Some(cut_off) = spreading.replicator.look(now, context) else { return };
+        let Some(cut_off) = spreading.replicator.check_chain(now, context) else { return };
         let (health, view, spreading) = self.health_mut();
         let late = health.followers.find_late(now, view, spreading.replicator.has_offers());
         let (spreading, context, _) = self.spreading_mut();

@@ -53,7 +53,7 @@ impl Paxos {
         self.features.note(node, report.features);
         self.health.reports.note(now, node, report.link);
         self.health.doubting.set(node, report.is_doubting);
-        self.health.told_full.set(node, report.is_full);
+        self.health.reported_full.set(node, report.is_full);
         if let Some(voter) = report.voter {
             self.handle_voter_report(now, node, voter);
         }
@@ -84,7 +84,7 @@ impl Paxos {
 
     /// Tells the followers of the commit without the usual wait, because reads of theirs need it.
     pub(crate) fn tell_commit(&mut self, now: Instant) {
-        self.spreading.replicator.tell_commit(now);
+        self.spreading.replicator.notify_commit(now);
     }
 
     /// True if this node may take a put now, while it hears the members `reached`.
@@ -94,7 +94,7 @@ impl Paxos {
 
     /// True if this node has the bandwidth and the memory for another put of `payload_bytes`.
     pub(crate) fn has_room_to_disperse(&self, payload_bytes: usize) -> bool {
-        self.spreading.has_room_for_put(self.spreading_context(), payload_bytes)
+        self.spreading.has_capacity_for_put(self.spreading_context(), payload_bytes)
     }
 
     /// The bytes that this node admits within `waiting_queue`.
@@ -149,8 +149,8 @@ impl Paxos {
     }
 
     /// The time for which the shards of a chosen value may still be on their way to a member.
-    pub(crate) fn lingering(&self) -> Duration {
-        self.health.links.lingering(&self.settings.timeouts)
+    pub(crate) fn shard_deadline(&self) -> Duration {
+        self.health.links.shard_deadline(&self.settings.timeouts)
     }
 }
 

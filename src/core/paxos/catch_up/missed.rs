@@ -14,7 +14,7 @@ use crate::types::{Ballot, NodeSet, Slot};
 
 #[derive(Clone, Copy, Debug)]
 pub(in crate::paxos) struct Missed {
-    /// The time of the next look.
+    /// The time of the next check.
     at: Instant,
     applied_at_tick: Slot,
     /// The last chosen slot that is to be gathered if it is not held.
@@ -32,7 +32,7 @@ pub(in crate::paxos) struct Missed {
     usual_bytes: u64,
     pub(super) missed_window: FetchWindow,
     pub(super) repair_window: FetchWindow,
-    /// The repairs whose requests were repeated at the last look. They take nothing of the link.
+    /// The repairs whose requests were repeated at the last check. They take nothing of the link.
     pub(super) stuck_repairs: usize,
     /// The follower that has passed the last value on to this node, and when.
     pub(super) relay: Option<(u8, Instant)>,
@@ -133,7 +133,7 @@ impl CatchUp {
         view.acceptor.commit > self.missed.began_with
     }
 
-    /// The most missed slots that are gathered at once. They have their own room, because reads
+    /// The most missed slots that are gathered at once. They have their own limit, because reads
     /// and repairs may wait for what they bring.
     pub(super) fn missed_max(&self, limits: &Limits) -> usize {
         self.missed.fitting.min(self.missed.missed_window.values()).min(limits.gathers)
@@ -143,14 +143,14 @@ impl CatchUp {
     /// too would double the load of a slow link.
     pub(in crate::paxos) fn missed_until(&self, context: Context<'_>) -> Slot {
         let (acceptor, senders) = (context.view.acceptor, context.health.senders);
-        let (ballot, told) = self.missed.heartbeat;
+        let (ballot, heartbeat_commit) = self.missed.heartbeat;
         let mut until = acceptor.commit;
         // A node that is sent nothing need not wait for heartbeats: peers tell it of later slots.
         let gets_nothing = self.missed.is_left_out
-            && acceptor.commit_mark <= (ballot, told)
+            && acceptor.commit_mark <= (ballot, heartbeat_commit)
             && !senders.contains(ballot.owner().0);
         if context.view.follows(ballot) && !gets_nothing {
-            until = until.min(told);
+            until = until.min(heartbeat_commit);
         }
         if let Some(last) = self.last_of_unreported_leader(context) {
             until = until.min(last);
@@ -198,7 +198,7 @@ impl CatchUp {
             return;
         }
         if view.is_low && view.leading().is_none() {
-            return self.restore_without_room(now, context);
+            return self.restore_without_space(now, context);
         }
         let places = view.limits().gathers.saturating_sub(self.gathers.missed_count());
         let first = acceptor.applied.next();
@@ -260,7 +260,7 @@ impl CatchUp {
 
     /// Catches up by index snapshots, because the disk has no room for shards (rule 22). They tell
     /// this node which of its values were superseded, so that it can free their space.
-    fn restore_without_room(&mut self, now: Instant, context: Context<'_>) {
+    fn restore_without_space(&mut self, now: Instant, context: Context<'_>) {
         if self.restoring.is_resting(now) {
             return;
         }

@@ -140,7 +140,7 @@ impl CatchUp {
                 if context.health.links.is_far(serving.to) { most_bytes / FAR_PARTS } else { 0 };
             if let Some((load, shard_bytes)) = self.servings.served.get(&serving.to)
                 && *shard_bytes >= least_bytes
-                && load.fills_both_rooms(limits)
+                && load.is_at_both_limits(limits)
             {
                 // The peer has taken large values for small ones, and will ask for fewer. To read
                 // them all would stop this node, and overflow the queue to the peer.

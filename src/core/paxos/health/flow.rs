@@ -24,7 +24,7 @@ pub(super) struct Flow {
     pub(super) is_pressed: bool,
     /// The time for which it has seemed slow while clients waited, less that for which it has not.
     doubt: Duration,
-    looked_at: Instant,
+    checked_at: Instant,
     /// The number of times that it was left out.
     left_count: u32,
 }
@@ -51,9 +51,9 @@ pub(super) enum Delay {
     VeryLate,
 }
 
-/// What the leader knows of a follower at a look.
+/// What the leader knows of a follower at one check.
 #[derive(Clone, Copy, Debug, Default)]
-pub(super) struct Look {
+pub(super) struct Observation {
     pub(super) report: LinkReport,
     pub(super) delay: Delay,
     /// True if it answers, and its disk has room.
@@ -121,29 +121,30 @@ impl Flow {
         }
     }
 
-    pub(super) fn advance(&mut self, now: Instant, look: &Look, timeouts: &Timeouts) {
-        (self.is_catching_up, self.delay) = (look.report.is_catching_up, look.delay);
+    pub(super) fn advance(&mut self, now: Instant, observed: &Observation, timeouts: &Timeouts) {
+        (self.is_catching_up, self.delay) = (observed.report.is_catching_up, observed.delay);
         let passed =
-            now.since(std::mem::replace(&mut self.looked_at, now)).min(timeouts.straggler_stall);
+            now.since(std::mem::replace(&mut self.checked_at, now)).min(timeouts.straggler_stall);
         // The queue must go for good, or adaptive policies would take it for a slow link.
         let least = if self.is_awaited() { Delay::Trailing } else { Delay::Late };
-        let needs_wait = look.is_too_far || look.delay >= least;
+        let needs_wait = observed.is_too_far || observed.delay >= least;
         match self.stage {
-            Stage::LeftOut { since } if !self.may_return(now.since(since), look, timeouts) => {
+            Stage::LeftOut { since } if !self.may_return(now.since(since), observed, timeouts) => {
                 return;
             }
-            Stage::Awaited { moved_at, .. } if look.is_there && needs_wait => {
-                self.is_stalled = now.since(moved_at) > timeouts.straggler_stall + look.transfer;
+            Stage::Awaited { moved_at, .. } if observed.is_there && needs_wait => {
+                self.is_stalled =
+                    now.since(moved_at) > timeouts.straggler_stall + observed.transfer;
             }
-            Stage::Free if look.is_there && needs_wait => {
+            Stage::Free if observed.is_there && needs_wait => {
                 (self.stage, self.is_stalled) =
                     (Stage::Awaited { credit: 0, moved_at: now }, false);
             }
             Stage::Free | Stage::Awaited { .. } | Stage::LeftOut { .. } => self.stage = Stage::Free,
         }
-        let is_excused = look.is_leader_limiting || look.is_serving;
-        let is_slow = !look.is_fast && (look.is_too_far || !is_excused);
-        if is_slow && (self.is_awaited() || look.holds_up_values) {
+        let is_excused = observed.is_leader_limiting || observed.is_serving;
+        let is_slow = !observed.is_fast && (observed.is_too_far || !is_excused);
+        if is_slow && (self.is_awaited() || observed.holds_up_values) {
             let most = timeouts.straggler_doubt + timeouts.straggler_stall;
             self.doubt = (self.doubt + passed).min(most);
         } else {
@@ -151,21 +152,21 @@ impl Flow {
             let eased = if self.is_awaited() { passed } else { passed / 2 };
             self.doubt = self.doubt.saturating_sub(eased);
         }
-        if self.doubt > timeouts.straggler_doubt && look.can_be_spared {
+        if self.doubt > timeouts.straggler_doubt && observed.can_be_spared {
             (self.stage, self.doubt) = (Stage::LeftOut { since: now }, Duration::ZERO);
             self.left_count += 1;
         }
-        self.is_pressed =
-            look.is_fast && (self.is_awaited() || self.is_pressed && look.report.is_catching_up);
+        self.is_pressed = observed.is_fast
+            && (self.is_awaited() || self.is_pressed && observed.report.is_catching_up);
     }
 
     /// True if a follower that was left out `since` so long is sent values again.
-    fn may_return(&self, since: Duration, look: &Look, timeouts: &Timeouts) -> bool {
+    fn may_return(&self, since: Duration, observed: &Observation, timeouts: &Timeouts) -> bool {
         // A follower whose own link has room was slow for another reason, which only a trial shows.
-        let may_be_well = !look.report.is_saturated || !look.report.is_catching_up;
+        let may_be_well = !observed.report.is_saturated || !observed.report.is_catching_up;
         let rest = timeouts.straggler_rest * (1 << self.left_count.min(REST_DOUBLINGS_MAX));
-        let is_fast = look.is_fast && since >= rest / 8;
-        !look.can_be_spared || is_fast || may_be_well && since >= rest
+        let is_fast = observed.is_fast && since >= rest / 8;
+        !observed.can_be_spared || is_fast || may_be_well && since >= rest
     }
 }
 
@@ -185,19 +186,26 @@ mod tests {
 
     const STEP: Duration = Duration::from_millis(10);
 
-    fn late(is_fast: bool) -> Look {
+    fn late(is_fast: bool) -> Observation {
         let report = LinkReport { is_catching_up: true, is_saturated: true, ..Default::default() };
         let delay = Delay::Late;
-        Look { report, delay, is_fast, is_there: true, can_be_spared: true, ..Look::default() }
+        Observation {
+            report,
+            delay,
+            is_fast,
+            is_there: true,
+            can_be_spared: true,
+            ..Observation::default()
+        }
     }
 
     /// The values proposed in ten seconds, in each step of which the follower gets `arrivals`, and
     /// clients offer ten.
-    fn proposed(flow: &mut Flow, look: &Look, arrivals: u64) -> u64 {
+    fn proposed(flow: &mut Flow, observed: &Observation, arrivals: u64) -> u64 {
         let mut count = 0;
         for _ in 0..1000 {
-            let now = flow.looked_at + STEP;
-            flow.advance(now, look, &Timeouts::of(&Default::default()));
+            let now = flow.checked_at + STEP;
+            flow.advance(now, observed, &Timeouts::of(&Default::default()));
             flow.note_arrived(now, arrivals * weight_of(1024));
             for _ in 0..10 {
                 if !flow.holds_back() {
@@ -213,7 +221,7 @@ mod tests {
     fn clients_wait_for_a_fast_follower_only_while_it_answers_and_gets_on() {
         assert_eq!(proposed(&mut Flow::default(), &late(true), 1), 875);
         assert_eq!(
-            proposed(&mut Flow::default(), &Look { is_there: false, ..late(true) }, 1),
+            proposed(&mut Flow::default(), &Observation { is_there: false, ..late(true) }, 1),
             10_000
         );
         assert!(proposed(&mut Flow::default(), &late(true), 0) > 9500);
@@ -222,8 +230,9 @@ mod tests {
     #[test]
     fn a_follower_that_fetches_long_values_leaves_room_for_many_short_ones() {
         let proposed_for = |fetched_bytes, proposed_bytes| {
-            let (mut flow, look) = (Flow::default(), Look { is_too_far: true, ..late(true) });
-            flow.advance(Instant::ZERO, &look, &Timeouts::of(&Default::default()));
+            let (mut flow, observed) =
+                (Flow::default(), Observation { is_too_far: true, ..late(true) });
+            flow.advance(Instant::ZERO, &observed, &Timeouts::of(&Default::default()));
             flow.note_fetched(Instant::ZERO, 30 * weight_of(fetched_bytes));
             let mut count = 0;
             while !flow.holds_back() {
@@ -239,7 +248,7 @@ mod tests {
 
     #[test]
     fn a_slow_follower_is_left_out_until_it_is_fast_or_needed() {
-        for back in [late(true), Look { can_be_spared: false, ..late(false) }] {
+        for back in [late(true), Observation { can_be_spared: false, ..late(false) }] {
             let mut flow = Flow::default();
             assert!(proposed(&mut flow, &late(false), 1) > 7500 && flow.is_left_out());
             assert_eq!(proposed(&mut flow, &late(false), 1), 10_000, "it is not tried again");
@@ -251,9 +260,12 @@ mod tests {
     #[test]
     fn a_follower_is_not_blamed_for_the_leaders_full_link_or_for_the_fetches_of_others() {
         let slow = late(false);
-        for look in [Look { is_leader_limiting: true, ..slow }, Look { is_serving: true, ..slow }] {
+        for observed in [
+            Observation { is_leader_limiting: true, ..slow },
+            Observation { is_serving: true, ..slow },
+        ] {
             let mut flow = Flow::default();
-            proposed(&mut flow, &look, 1);
+            proposed(&mut flow, &observed, 1);
             assert!(flow.is_awaited());
         }
     }

@@ -17,12 +17,12 @@ use std::collections::BTreeMap;
 pub(in crate::paxos) struct Followers {
     pub(super) all: BTreeMap<u8, Follower>,
     pub(in crate::paxos) lateness: Lateness,
-    /// The earliest time of the next look at followers that lag.
-    pub(super) look_at: Instant,
+    /// The earliest time of the next check of followers that lag.
+    pub(super) next_check: Instant,
     /// The faded mean length of the values that were proposed.
     pub(super) usual_payload_bytes: usize,
-    /// The time by which such values may reach equal followers apart, as of the last look.
-    pub(super) skew: Duration,
+    /// The time by which such values may reach equal followers apart, as of the last check.
+    pub(in crate::paxos) skew: Duration,
 }
 
 #[derive(Clone, Debug)]
@@ -36,8 +36,8 @@ pub(in crate::paxos) struct Follower {
     pub(in crate::paxos) heard: Instant,
     /// True if it has said that its disk is nearly full.
     pub(super) is_low: bool,
-    /// The last time at which it said that it has room, or acknowledged a payload.
-    had_room_at: Instant,
+    /// The last time at which it reported free disk space, or acknowledged a payload.
+    had_space_at: Instant,
     /// The sending time of the oldest message that is still on its way to it.
     pub(in crate::paxos) under_way_since: Option<Instant>,
     /// The time for which its transport has owed an acknowledgement.
@@ -85,7 +85,7 @@ impl Follower {
             deliveries: Deliveries::default(),
             heard: now,
             is_low,
-            had_room_at: now,
+            had_space_at: now,
             under_way_since: None,
             silence: Duration::ZERO,
         }
@@ -122,7 +122,7 @@ impl Followers {
                 if promised.contains(node) { Presence::Alive } else { Presence::Expected };
             all.insert(node, Follower::new(now, presence, full.contains(node)));
         }
-        Self { all, look_at: now, ..Self::default() }
+        Self { all, next_check: now, ..Self::default() }
     }
 
     /// Follows a change of the `seats`. A newcomer counts as alive until it has been silent.
@@ -188,7 +188,7 @@ impl Followers {
 
     /// The nodes whose disks have been full for `span`.
     pub(in crate::paxos) fn low_for(&self, now: Instant, span: Duration) -> NodeSet {
-        self.select(|follower| follower.is_low && now.since(follower.had_room_at) >= span)
+        self.select(|follower| follower.is_low && now.since(follower.had_space_at) >= span)
     }
 
     /// The nodes that have said that they fetch older values.
@@ -232,9 +232,9 @@ impl Followers {
     }
 
     /// Notes that `node` has stored a payload.
-    pub(in crate::paxos) fn note_room(&mut self, now: Instant, node: u8) {
+    pub(in crate::paxos) fn note_space(&mut self, now: Instant, node: u8) {
         if let Some(follower) = self.all.get_mut(&node) {
-            follower.had_room_at = now;
+            follower.had_space_at = now;
         }
     }
 
@@ -242,7 +242,7 @@ impl Followers {
         if let Some(follower) = self.all.get_mut(&node) {
             follower.is_low = is_low;
             if !is_low {
-                follower.had_room_at = now;
+                follower.had_space_at = now;
             }
         }
     }
@@ -281,8 +281,8 @@ impl Health {
         let silence_max = view.timeouts.election + self.links.grace(view.timeouts);
         let ahead_slots = view.limits().accept_ahead_slots;
         // A configuration in flight may need the quorum of other members too.
-        let with_room = self.followers.able().without(self.followers.low());
-        let can_spare = leader.barrier.is_none() && leader.can_work_with(with_room);
+        let with_space = self.followers.able().without(self.followers.low());
+        let can_spare = leader.barrier.is_none() && leader.can_work_with(with_space);
         for ((node, follower), answers) in self.followers.all.iter_mut().zip(leader.peers.values())
         {
             let (node, was_able) = (*node, follower.is_able());

@@ -92,8 +92,8 @@ impl Links {
 
     /// The time for which the shards of a chosen value may still be on their way to a member. Then the
     /// entry node drops them, and the member fetches the value (rule 29).
-    pub(in crate::paxos) fn lingering(&self, timeouts: &Timeouts) -> Duration {
-        timeouts.lingering + self.grace(timeouts) * 2
+    pub(in crate::paxos) fn shard_deadline(&self, timeouts: &Timeouts) -> Duration {
+        timeouts.shard_deadline + self.grace(timeouts) * 2
     }
 
     /// The time until the next heartbeat. At 1 Mbit/s, the usual ones would take a quarter of a shared

@@ -33,7 +33,7 @@ pub(crate) struct Health {
     /// The peers that have said that their promises do not count in some slots (rule 13).
     pub(super) doubting: NodeSet,
     /// The peers whose last greeting told of a full disk. A new leader knows no more than that.
-    pub(super) told_full: NodeSet,
+    pub(super) reported_full: NodeSet,
     /// True if this node sends the members about as much as it has lately sent at most.
     pub(super) is_sending_fully: bool,
     /// True if packets have queued on this node's own link for most of the last seconds.
@@ -54,7 +54,7 @@ pub(super) struct ChangeOfFollowers {
 impl Health {
     /// Begins a leadership over `seats`, of which the nodes `promised` have spoken.
     pub(super) fn begin_leading(&mut self, now: Instant, seats: NodeSet, promised: NodeSet) {
-        self.followers = Followers::new(now, seats, promised, self.told_full);
+        self.followers = Followers::new(now, seats, promised, self.reported_full);
         // A large message from the previous leader says nothing about what this leader lacks.
         self.senders = NodeSet::EMPTY;
     }
@@ -85,8 +85,8 @@ impl Health {
             && follower.progress == Progress::TooFar
         {
             // Until the follower reports their size, its slots count like the new ones.
-            let told = self.reports.of(node).and_then(|report| report.fetched_value_bytes);
-            let bytes = told.map_or(self.followers.usual_payload_bytes, |bytes| bytes as usize);
+            let reported = self.reports.of(node).and_then(|report| report.fetched_value_bytes);
+            let bytes = reported.map_or(self.followers.usual_payload_bytes, |bytes| bytes as usize);
             follower.flow.note_fetched(now, count.saturating_mul(flow::weight_of(bytes)));
         }
     }

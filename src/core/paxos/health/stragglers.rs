@@ -1,8 +1,8 @@
-//! The leader's regular look at followers that lag: what is on its way to each, and how late that is
+//! The leader's periodic check of followers that lag: what is on its way to each, and how late that is
 //! (rule 29). `flow` decides for each follower.
 
 use super::deliveries::Delivery;
-use super::flow::{Delay, Flow, Look};
+use super::flow::{Delay, Flow, Observation};
 use super::followers::{Follower, Followers, Progress};
 use super::{ChangeOfFollowers, Health, is_near_rate};
 use crate::paxos::leader::Leader;
@@ -16,9 +16,11 @@ use crate::types::NodeSet;
 struct Allowance {
     /// The leader's transport has a value this long after its proposal at the latest.
     handed_over: Duration,
-    /// Dispersed shards may come this late if there is a sign that they will not, and else this late.
-    patience: Duration,
-    lingering: Duration,
+    /// Deadline for dispersed shards that later ones have overtaken, or whose entry node seems to
+    /// have failed.
+    deadline_if_lost: Duration,
+    /// Deadline for all other dispersed shards.
+    deadline: Duration,
     /// The bytes a second that one sender can count on, if all others send too.
     rate: u64,
     /// True if the follower has reported that it receives next to nothing.
@@ -27,38 +29,38 @@ struct Allowance {
 
 impl Allowance {
     fn transfer(&self, bytes: usize) -> Duration {
-        Duration::from_millis(bytes as u64 * 1000 / self.rate.max(1)).min(self.lingering)
+        Duration::from_millis(bytes as u64 * 1000 / self.rate.max(1)).min(self.deadline)
     }
 }
 
 impl Health {
-    /// Decides for which followers clients wait, and which are left out. `None` if no look is due.
-    pub(in crate::paxos) fn look_at_stragglers(
+    /// Decides for which followers clients wait, and which are left out. `None` if no check is due.
+    pub(in crate::paxos) fn check_stragglers(
         &mut self,
         now: Instant,
         view: View<'_>,
         replicator: &Replicator,
     ) -> Option<ChangeOfFollowers> {
         let leader = view.leading()?;
-        if now < self.followers.look_at {
+        if now < self.followers.next_check {
             return None;
         }
-        self.followers.look_at = now + view.timeouts.straggler_look;
+        self.followers.next_check = now + view.timeouts.straggler_check;
         let skew = self.skew(view);
         self.followers.skew = skew;
         let awaited = replicator.last_to_answer(now, leader, view.timeouts.held_up_value + skew);
         let mut change = ChangeOfFollowers::default();
         for node in leader.seats().iter() {
-            let look = self.look_at(now, view, replicator, node, awaited.contains(node));
+            let observed = self.observe(now, view, replicator, node, awaited.contains(node));
             let Some(follower) = self.followers.all.get_mut(&node) else { continue };
             let was_left_out = follower.flow.is_left_out();
-            match look {
-                Some(look) => follower.flow.advance(now, &look, view.timeouts),
+            match observed {
+                Some(observed) => follower.flow.advance(now, &observed, view.timeouts),
                 None => follower.flow = Flow::default(),
             }
             change.lost.set(node, follower.flow.is_left_out() && !was_left_out);
             change.back.set(node, !follower.flow.is_left_out() && was_left_out);
-            if look.is_none() || change.lost.contains(node) {
+            if observed.is_none() || change.lost.contains(node) {
                 follower.deliveries.clear();
             }
         }
@@ -78,21 +80,21 @@ impl Health {
 
     /// Brings the deliveries to `node` up to date, and returns the facts about it, unless it is dead or
     /// sends no reports. `is_awaited` if a value waits for it alone.
-    fn look_at(
+    fn observe(
         &mut self,
         now: Instant,
         view: View<'_>,
         replicator: &Replicator,
         node: u8,
         is_awaited: bool,
-    ) -> Option<Look> {
+    ) -> Option<Observation> {
         let (leader, report, timeouts) = (view.leading()?, self.reports.of(node)?, view.timeouts);
         let round_trip = self.links.farthest(NodeSet::one(node)).unwrap_or_default().0;
         let of_path = self.links.grace(timeouts) + round_trip * 4 + self.followers.skew;
         let allowed = Allowance {
             handed_over: timeouts.handed_over,
-            patience: timeouts.overtaken_shards + of_path,
-            lingering: self.links.lingering(timeouts),
+            deadline_if_lost: timeouts.overtaken_shards + of_path,
+            deadline: self.links.shard_deadline(timeouts),
             rate: report.intake / leader.peers.len() as u64,
             is_idle: report.intake < IDLE_INTAKE && !report.is_saturated,
         };
@@ -120,8 +122,8 @@ impl Health {
         // Where all links are saturated, the shares of equal followers vary widely.
         let is_far_slower = report.is_saturated && report.intake < usual.unwrap_or(0) / 3 * 2;
         let fetching = self.followers.select(|other| other.is_able() && other.flow.is_catching_up);
-        let with_room = self.followers.able().without(self.followers.low());
-        Some(Look {
+        let with_space = self.followers.able().without(self.followers.low());
+        Some(Observation {
             report,
             delay,
             // Without reports of the others, nothing would show that it is slow.
@@ -133,7 +135,7 @@ impl Health {
             is_fast: is_near_rate(report.intake, usual.unwrap_or(0)),
             is_leader_limiting: self.is_sending_fully || self.is_saturated && !is_far_slower,
             is_serving: !report.is_catching_up && !fetching.is_empty(),
-            can_be_spared: leader.can_work_with(with_room.without(NodeSet::one(node))),
+            can_be_spared: leader.can_work_with(with_space.without(NodeSet::one(node))),
             transfer: allowed.transfer(follower.deliveries.first_bytes()),
         })
     }
@@ -163,11 +165,11 @@ impl Followers {
                     || replicator.awaiting_relay(value.slot).contains(node);
             };
             let age = now.since(value.proposed_at);
-            if allowed.is_idle && age > allowed.patience + REPORT_DELAY {
+            if allowed.is_idle && age > allowed.deadline_if_lost + REPORT_DELAY {
                 return false;
             }
             let is_unlikely = is_overtaken || slow.contains(entry);
-            let wait = if is_unlikely { allowed.patience } else { allowed.lingering };
+            let wait = if is_unlikely { allowed.deadline_if_lost } else { allowed.deadline };
             age < wait + allowed.transfer(value.payload_bytes)
         };
         let weight = follower.deliveries.expire(answers.applied, is_coming);

@@ -49,7 +49,7 @@ impl Paxos {
             if let Some(proposal) = leader.count(from, ack, |open| replicator.sends_copies(open)) {
                 replicator.note_counted(now, proposal);
                 if proposal.meta.payload_bytes > 0 {
-                    followers.note_room(now, from);
+                    followers.note_space(now, from);
                 }
             }
         }

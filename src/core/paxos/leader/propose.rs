@@ -97,7 +97,7 @@ impl Paxos {
     pub(crate) fn can_order(&self, payload_bytes: usize) -> bool {
         self.view().leading().is_some_and(|leader| {
             leader.is_open()
-                && self.spreading.replicator.has_room(leader, self.limits(), payload_bytes)
+                && self.spreading.replicator.has_capacity(leader, self.limits(), payload_bytes)
                 && !self.health.followers.holds_back()
         })
     }

@@ -174,7 +174,7 @@ impl Spreading {
         shards: Option<ShardSet>,
     ) {
         if let Some(shards) = shards {
-            self.tell(ballot.owner().0, id, DispersalMessage::Buffered { ballot, shards });
+            self.notify(ballot.owner().0, id, DispersalMessage::Buffered { ballot, shards });
         }
     }
 }

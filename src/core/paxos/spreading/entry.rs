@@ -62,7 +62,7 @@ pub(super) struct Entered {
 #[derive(Debug)]
 struct EnteredPut {
     stage: Stage,
-    /// Its room in the window, until it is proposed.
+    /// Its share of the admission window, until it is proposed.
     permit: Option<Permit>,
     /// The value with all its shards.
     value: ShardedValue,
@@ -106,7 +106,7 @@ impl Entered {
         }
     }
 
-    /// Takes back the room of a put that has ended.
+    /// Releases the capacity of a put that has ended.
     fn release(&mut self, put: EnteredPut) {
         self.bytes -= put.bytes();
         if let Some(permit) = put.permit {
@@ -186,7 +186,7 @@ impl Spreading {
 
     /// True if this node may take another put of `payload_bytes`: its link has room for the shards
     /// (rule 31), and the members have the memory. Each entry node has an equal part of that.
-    pub(in crate::paxos) fn has_room_for_put(
+    pub(in crate::paxos) fn has_capacity_for_put(
         &self,
         context: Context<'_>,
         payload_bytes: usize,
@@ -306,8 +306,9 @@ impl Spreading {
                 own = Some((value, is_first));
             } else {
                 let client = is_first.then_some(put.client);
-                let told = super::Told::Step(DispersalMessage::Disperse { value, advice, client });
-                self.outgoing.push_back(super::Outgoing { to, id, told });
+                let notice =
+                    super::Notice::Step(DispersalMessage::Disperse { value, advice, client });
+                self.outgoing.push_back(super::Outgoing { to, id, notice });
             }
         }
         if let Some((value, is_first)) = own {
@@ -324,7 +325,7 @@ impl Spreading {
         reached: NodeSet,
         is_moving: impl Fn(DispersalId) -> bool,
     ) -> Vec<Action> {
-        let (view, patience, mut actions) = (context.view, context.patience(), Vec::new());
+        let (view, max_wait, mut actions) = (context.view, context.max_wait(), Vec::new());
         let overdue = view.timeouts.dispersal_overdue + context.grace();
         for id in Vec::from_iter(self.entered.puts.keys().copied()) {
             let Some(put) = self.entered.puts.get_mut(&id) else { continue };
@@ -340,13 +341,13 @@ impl Spreading {
                 self.entered.end(id, Ending::Interrupted { slot });
                 continue;
             }
-            if waited >= patience {
+            if waited >= max_wait {
                 self.entered.end(id, Ending::GivenUp);
                 continue;
             }
             // In the other stages, the next step is the leader's.
             let Stage::HandingOut { reported_at } = put.stage else { continue };
-            if now.since(reported_at) >= patience && waited < overdue {
+            if now.since(reported_at) >= max_wait && waited < overdue {
                 // A long value takes longer to the others than this node's own shards are buffered.
                 put.stage = Stage::HandingOut { reported_at: now };
                 let value = ShardedValue { meta: put.value.meta.clone(), shards: Vec::new() };
@@ -354,7 +355,7 @@ impl Spreading {
                 self.report_buffered(id, ballot, shards);
             } else if waited >= overdue || put.value.meta.epoch != view.acceptor.rules().epoch {
                 put.stage = Stage::Overdue;
-                self.tell(ballot.owner().0, id, DispersalMessage::Overdue);
+                self.notify(ballot.owner().0, id, DispersalMessage::Overdue);
             } else {
                 self.hand_out(now, context, id, reached, &mut actions);
             }

@@ -90,11 +90,11 @@ pub(super) enum Action {
 pub(super) struct Outgoing {
     pub(super) to: u8,
     pub(super) id: DispersalId,
-    pub(super) told: Told,
+    pub(super) notice: Notice,
 }
 
 #[derive(Debug)]
-pub(super) enum Told {
+pub(super) enum Notice {
     /// An Accept without shards. `is_counted` if the leader relies on the receiver to have its own.
     Accept { value: Proposed, is_counted: bool },
     /// Any other message.
@@ -114,13 +114,13 @@ impl Context<'_> {
     }
 
     /// The time for which an entry node waits for a put whose shards are delivered.
-    fn patience(self) -> Duration {
+    fn max_wait(self) -> Duration {
         self.view.timeouts.dispersal + self.grace()
     }
 
     /// The time until which members and the leader remember a dispersal of which they hear `now`.
     fn kept_until(self, now: Instant) -> Instant {
-        now + self.patience() * 2
+        now + self.max_wait() * 2
     }
 }
 
@@ -173,7 +173,7 @@ impl Spreading {
             DispersalMessage::Recall { value, is_all } => {
                 let all = if is_all { self.entered.data_shards(id) } else { None };
                 let shards = all.or_else(|| self.buffer.value(id).cloned());
-                self.tell(from, id, DispersalMessage::Recalled { value, shards });
+                self.notify(from, id, DispersalMessage::Recalled { value, shards });
             }
             DispersalMessage::Recalled { value, shards } => {
                 let shards = shards.map(|sharded| sharded.shards).unwrap_or_default();
@@ -198,15 +198,15 @@ impl Spreading {
 
     /// Tells the leader `to` that this node lacks the shards of `value`, on which it has relied.
     pub(super) fn report_lacking(&mut self, to: u8, id: DispersalId, value: ValueId) {
-        self.tell(to, id, DispersalMessage::Lacking { value });
+        self.notify(to, id, DispersalMessage::Lacking { value });
     }
 
     pub(super) fn poll_outgoing(&mut self) -> Option<Outgoing> {
         self.outgoing.pop_front()
     }
 
-    fn tell(&mut self, to: u8, id: DispersalId, message: DispersalMessage) {
-        self.outgoing.push_back(Outgoing { to, id, told: Told::Step(message) });
+    fn notify(&mut self, to: u8, id: DispersalId, message: DispersalMessage) {
+        self.outgoing.push_back(Outgoing { to, id, notice: Notice::Step(message) });
     }
 
     /// True if this node keeps or awaits anything of a dispersal.

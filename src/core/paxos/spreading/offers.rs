@@ -184,7 +184,7 @@ impl Spreading {
         let advice = Advice { able: NodeSet::ALL.without(unable), c };
         if advice != followed.advice {
             self.replicator.offers.advised.insert(id.entry, Advised { advice, ..followed });
-            self.tell(id.entry, id, DispersalMessage::Advise { ballot: leader.ballot, advice });
+            self.notify(id.entry, id, DispersalMessage::Advise { ballot: leader.ballot, advice });
         }
     }
 
@@ -214,7 +214,7 @@ impl Spreading {
 
     /// Tells the entry node that `id` will not be proposed.
     pub(in crate::paxos) fn decline(&mut self, id: DispersalId) {
-        self.tell(id.entry, id, DispersalMessage::Declined);
+        self.notify(id.entry, id, DispersalMessage::Declined);
     }
 
     /// How the offer `id` is spread already; `None` if it is forgotten.

@@ -122,7 +122,7 @@ impl Spreading {
         dispersed.stage =
             if is_all { Stage::FromEntry(question) } else { Stage::FromMembers(question) };
         for to in awaited.iter() {
-            self.tell(to, id, DispersalMessage::Recall { value, is_all });
+            self.notify(to, id, DispersalMessage::Recall { value, is_all });
         }
     }
 

@@ -41,9 +41,9 @@ pub(in crate::paxos) struct Replicator {
     pub(super) offers: Offers,
     confirmers: Confirmers,
     /// The time at which the commit is sent to nodes that no Accept has told of it.
-    tell_at: Option<Instant>,
-    /// The time of the next look for late followers; `None` while no value depends on a single one.
-    look_at: Option<Instant>,
+    notify_at: Option<Instant>,
+    /// The time of the next check for late followers; `None` while no value depends on a single one.
+    next_check: Option<Instant>,
 }
 
 /// How one proposal is sent.
@@ -52,7 +52,7 @@ pub(super) struct Sending {
     /// The number of shards that each node is sent. It only grows.
     pub(super) c: u8,
     pub(super) dispersed: Option<Box<Dispersed>>,
-    /// Its room in the window, until it is chosen. A dispersed value needs none.
+    /// Its share of the admission window, until it is chosen. A dispersed value needs none.
     pub(super) permit: Option<Permit>,
     pub(super) proposed_at: Instant,
     /// The time of its last acknowledgement.
@@ -69,7 +69,7 @@ pub(super) struct Sending {
 struct Outbox {
     entries: Vec<Proposed>,
     /// The last commit that the node was sent.
-    told: Slot,
+    sent_commit: Slot,
 }
 
 /// The contents of an Accept for one follower.
@@ -87,7 +87,7 @@ pub(in crate::paxos) struct RelayedBatch {
     pub(in crate::paxos) entries: Vec<Proposed>,
 }
 
-/// Assignments, and the room for new values.
+/// Assignments, and the capacity for new values.
 impl Replicator {
     pub(in crate::paxos) fn new(now: Instant, settings: &Settings) -> Self {
         Self {
@@ -101,8 +101,8 @@ impl Replicator {
             chain: Chain::default(),
             offers: Offers::default(),
             confirmers: Confirmers::default(),
-            tell_at: None,
-            look_at: None,
+            notify_at: None,
+            next_check: None,
         }
     }
 
@@ -113,18 +113,18 @@ impl Replicator {
         followers: &Followers,
     ) -> PolicyInput<'a> {
         let able = followers.able().intersection(leader.configuration.ids());
-        let has_no_room = self.is_saturated || followers.is_any_pressed();
+        let is_at_capacity = self.is_saturated || followers.is_any_pressed();
         PolicyInput {
             epoch: leader.rules(),
             quorums: leader.rules().quorums(),
             alive: able.without(followers.lateness.late),
             in_flight_bytes: leader.in_flight.bytes(),
-            delays: if has_no_room { DelayModel::NONE } else { &self.delays },
+            delays: if is_at_capacity { DelayModel::NONE } else { &self.delays },
         }
     }
 
     /// True if `payload_bytes` more may be in flight. One value alone may exceed the bound.
-    pub(in crate::paxos) fn has_room(
+    pub(in crate::paxos) fn has_capacity(
         &self,
         leader: &Leader,
         limits: &Limits,
@@ -280,16 +280,20 @@ impl Replicator {
         missing
     }
 
-    /// Makes sure that a look for late followers follows.
+    /// Schedules a check for late followers.
     pub(in crate::paxos) fn watch(&mut self, now: Instant, timeouts: &Timeouts) {
-        self.look_at.get_or_insert(now + timeouts.lateness_look);
+        self.next_check.get_or_insert(now + timeouts.lateness_check);
     }
 
-    /// Takes that look at the chain, and returns the followers that some value will no longer reach.
-    /// `None` if no look is due.
-    pub(in crate::paxos) fn look(&mut self, now: Instant, context: Context<'_>) -> Option<NodeSet> {
+    /// Runs that check on the chain, and returns the followers that some value will no longer reach.
+    /// `None` if no check is due.
+    pub(in crate::paxos) fn check_chain(
+        &mut self,
+        now: Instant,
+        context: Context<'_>,
+    ) -> Option<NodeSet> {
         let (leader, health) = (context.view.leading()?, context.health);
-        self.look_at.take_if(|at| *at <= now)?;
+        self.next_check.take_if(|at| *at <= now)?;
         let mut relays = BTreeMap::new();
         for ((node, follower), answers) in health.followers.iter().zip(leader.peers.values()) {
             let is_catching_up = health.reports.is_catching_up(node);
@@ -303,7 +307,10 @@ impl Replicator {
     }
 
     pub(in crate::paxos) fn poll_timeout(&self) -> Option<Instant> {
-        [self.tell_at, self.look_at, self.confirmers.poll_timeout()].into_iter().flatten().min()
+        [self.notify_at, self.next_check, self.confirmers.poll_timeout()]
+            .into_iter()
+            .flatten()
+            .min()
     }
 }
 
@@ -328,8 +335,8 @@ impl Replicator {
         }
     }
 
-    pub(in crate::paxos) const fn tell_commit(&mut self, now: Instant) {
-        self.tell_at = Some(now);
+    pub(in crate::paxos) const fn notify_commit(&mut self, now: Instant) {
+        self.notify_at = Some(now);
     }
 
     /// Takes the values that wait for each follower. A follower also gets a batch without values if it
@@ -343,7 +350,7 @@ impl Replicator {
         timing: &Timing,
         asked: Option<NodeSet>,
     ) -> Vec<Batch> {
-        let is_telling = self.tell_at.is_some_and(|at| at <= now);
+        let is_notifying = self.notify_at.is_some_and(|at| at <= now);
         let (mut batches, mut is_waiting) = (Vec::new(), false);
         for (to, follower) in
             health.followers.iter().filter(|(to, _)| *to != leader.ballot.owner().0)
@@ -352,22 +359,23 @@ impl Replicator {
             let is_in_heartbeat = asked.is_some_and(|asked| asked.contains(to))
                 && follower.deliveries.before(commit) == commit;
             let outbox = self.outbox(to);
-            let is_untold = follower.is_able() && outbox.told < commit && !is_in_heartbeat;
-            if !outbox.entries.is_empty() || is_untold && is_telling {
+            let needs_commit =
+                follower.is_able() && outbox.sent_commit < commit && !is_in_heartbeat;
+            if !outbox.entries.is_empty() || needs_commit && is_notifying {
                 // About as many entries will follow.
-                let room = Vec::with_capacity(outbox.entries.len());
+                let next_entries = Vec::with_capacity(outbox.entries.len());
                 batches.push(Batch {
                     to,
                     commit,
-                    entries: std::mem::replace(&mut outbox.entries, room),
+                    entries: std::mem::replace(&mut outbox.entries, next_entries),
                 });
-                outbox.told = commit;
+                outbox.sent_commit = commit;
             } else if is_in_heartbeat {
-                outbox.told = commit;
+                outbox.sent_commit = commit;
             }
-            is_waiting |= follower.is_able() && outbox.told < commit;
+            is_waiting |= follower.is_able() && outbox.sent_commit < commit;
         }
-        self.tell_at = is_waiting.then(|| self.tell_at.unwrap_or(now + timing.commit()));
+        self.notify_at = is_waiting.then(|| self.notify_at.unwrap_or(now + timing.commit()));
         batches
     }
 
@@ -435,5 +443,5 @@ impl Replicator {
     }
 }
 
-/// So many of the waiting puts show for whom they wait.
+/// Number of pending writes that are inspected to find the slowest follower.
 const OFFERS_SEEN: usize = 16;

@@ -2,7 +2,7 @@
 
 use super::recall::Dispersed;
 use super::replicator::Sending;
-use super::{Action, Context, Outgoing, Replicator, Spreading, Told};
+use super::{Action, Context, Notice, Outgoing, Replicator, Spreading};
 use crate::config::Limits;
 use crate::mutant::{Mutant, breaks};
 use crate::paxos::assignment::{due, leader_copy, relieved};
@@ -122,8 +122,8 @@ impl Spreading {
     fn announce(&mut self, proposal: &Proposal, dispersed: &Dispersed, nodes: NodeSet) {
         for to in nodes.iter() {
             let value = proposal.with_shards(ShardSet::EMPTY);
-            let told = Told::Accept { value, is_counted: dispersed.holders.contains(to) };
-            self.outgoing.push_back(Outgoing { to, id: dispersed.id, told });
+            let notice = Notice::Accept { value, is_counted: dispersed.holders.contains(to) };
+            self.outgoing.push_back(Outgoing { to, id: dispersed.id, notice });
         }
     }
 

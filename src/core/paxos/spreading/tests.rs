@@ -56,11 +56,11 @@ impl Part {
     }
 
     /// The messages that wait, but for Accepts.
-    fn told(&mut self) -> Vec<(u8, DispersalMessage)> {
+    fn notices(&mut self) -> Vec<(u8, DispersalMessage)> {
         let all = std::iter::from_fn(|| self.spreading.poll_outgoing());
-        all.filter_map(|sent| match sent.told {
-            Told::Step(message) => Some((sent.to, message)),
-            Told::Accept { .. } => None,
+        all.filter_map(|sent| match sent.notice {
+            Notice::Step(message) => Some((sent.to, message)),
+            Notice::Accept { .. } => None,
         })
         .collect()
     }
@@ -119,7 +119,10 @@ fn an_offer_is_ready_when_its_shards_would_choose_it_and_a_declined_one_never_is
         part.open_offer();
         part.hear(1, DispersalMessage::Overdue);
         let declined = Vec::from_iter(is_overdue.then_some((1, DispersalMessage::Declined)));
-        assert_eq!((part.spreading.poll_offered().is_some(), part.told()), (!is_overdue, declined));
+        assert_eq!(
+            (part.spreading.poll_offered().is_some(), part.notices()),
+            (!is_overdue, declined)
+        );
     }
 }
 
@@ -139,7 +142,7 @@ fn a_recall_asks_the_members_and_then_the_entry_node_before_it_gives_the_ballot_
         part.run(|part, context, _| part.start(NOW, context, Slot(1), plan));
         part.hear(2, DispersalMessage::Lacking { value });
         assert_eq!(
-            part.told(),
+            part.notices(),
             [1, 2, 3, 4].map(|to| (to, DispersalMessage::Recall { value, is_all: false }))
         );
 
@@ -147,9 +150,9 @@ fn a_recall_asks_the_members_and_then_the_entry_node_before_it_gives_the_ballot_
             let now = NOW + Duration::from_millis(millis);
             part.run(|part, context, coders| part.tick_recalls(now, context, coders))
         };
-        assert!(tick(&mut part, 99).is_empty() && part.told().is_empty());
+        assert!(tick(&mut part, 99).is_empty() && part.notices().is_empty());
         assert!(tick(&mut part, 100).is_empty());
-        assert_eq!(part.told(), [(1, DispersalMessage::Recall { value, is_all: true })]);
+        assert_eq!(part.notices(), [(1, DispersalMessage::Recall { value, is_all: true })]);
         if is_answered {
             let actions =
                 part.hear(1, DispersalMessage::Recalled { value, shards: Some(whole.clone()) });
@@ -171,11 +174,11 @@ fn an_entry_node_calls_its_put_overdue_once_and_then_gives_it_up() {
         payload: vec![7; 300].into(),
     };
     part.run(|part, context, coders| part.disperse(NOW, context, coders, put, ALL));
-    assert_eq!(Vec::from_iter(part.told().iter().map(|(to, _)| *to)), [0, 2, 3, 4, 0]);
+    assert_eq!(Vec::from_iter(part.notices().iter().map(|(to, _)| *to)), [0, 2, 3, 4, 0]);
     let mut after = |millis| {
         let now = NOW + Duration::from_millis(millis);
         part.run(|part, context, _| part.tick_entered(now, context, ALL, |_| false));
-        (part.told(), part.spreading.poll_ended().map(|ended| ended.ending))
+        (part.notices(), part.spreading.poll_ended().map(|ended| ended.ending))
     };
     assert_eq!(after(199), (vec![], None));
     assert_eq!(after(200), (vec![(0, DispersalMessage::Overdue)], None));

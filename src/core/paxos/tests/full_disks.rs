@@ -28,7 +28,7 @@ fn a_put_without_room_is_withdrawn_and_the_delete_behind_it_is_chosen() {
     cluster.propose(leader, "put", 90);
     cluster.propose(leader, "delete", 0);
     // No put is admitted in the first moments of the next leadership either.
-    cluster.paxos_mut(leader).health.told_full.insert(full);
+    cluster.paxos_mut(leader).health.reported_full.insert(full);
     let ballot = cluster.paxos(leader).promised();
     let is_later_reply = |flight: &Flight| {
         let Message::HeartbeatReply { ballot: promised, .. } = flight.message else { return false };

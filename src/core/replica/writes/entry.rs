@@ -298,7 +298,7 @@ impl Replica {
             || !self.entry.lingering.is_empty()
             || self.entry.has_waiting();
         if self.entry.look_at.is_none() && is_busy {
-            self.entry.look_at = Some(now + self.timeouts().dispersal_look);
+            self.entry.look_at = Some(now + self.timeouts().dispersal_check);
         }
     }
 
@@ -323,12 +323,12 @@ impl Replica {
 
     /// Drops the shards of applied puts that have waited so long that their member fetches the value.
     fn drop_lingering(&mut self, now: Instant) {
-        let most = self.paxos.lingering();
+        let most = self.paxos.shard_deadline();
         while let Some(&(since, address, message)) = self.entry.lingering.front() {
             if self.transport.is_waiting(address, message) {
                 if now.since(since) < most {
                     // The paths of one link do not get quite equal shares, and this one lags.
-                    if now.since(since) >= self.timeouts().lingering_widened {
+                    if now.since(since) >= self.timeouts().shard_widening {
                         self.transport.widen(now, address);
                     }
                     return;

@@ -12,7 +12,7 @@ use crate::types::{NodeSet, Shape, Slot, ValueId};
 #[derive(Clone, Copy, Debug)]
 pub(in crate::paxos) struct Request {
     /// The number of shards that are still on their way, if the gather counts on them. Without that it
-    /// has lost patience, and settles for parity shards.
+    /// has timed out, and settles for parity shards.
     pub(in crate::paxos) expected_count: Option<usize>,
     /// True if the resend time has passed. In the end all peers are asked for all that they hold.
     pub(in crate::paxos) is_repeated: bool,

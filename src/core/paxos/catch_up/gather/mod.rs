@@ -84,7 +84,7 @@ impl CatchUp {
         is_slow_to_decode: bool,
     ) -> bool {
         assert!(slot <= context.view.acceptor.applied, "{slot} is not applied");
-        if !self.gathers.has_room(slot, false, context.view.limits()) {
+        if !self.gathers.has_capacity(slot, false, context.view.limits()) {
             return false;
         }
         let gather = self.gathers.remove(slot).unwrap_or_else(|| {
@@ -127,7 +127,7 @@ impl CatchUp {
         let is_new = self.gathers.get(slot).is_none();
         let window = self.missed.repair_window.values() + self.missed.stuck_repairs;
         if !view.has_place()
-            || !self.gathers.has_room(slot, true, view.limits())
+            || !self.gathers.has_capacity(slot, true, view.limits())
             || is_new && self.gathers.repair_count() >= window
         {
             return false;

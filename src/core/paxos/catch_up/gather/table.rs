@@ -1,4 +1,4 @@
-//! The gathers under way, and the room for more.
+//! The gathers under way, and the capacity for more.
 //!
 //! A gather takes a round trip, as a proposal does, so it has bounds of the same kind: a count for
 //! small values, and bytes for large ones. A small count alone would limit reads and catching up to
@@ -31,13 +31,13 @@ impl GatherLoad {
         self.bytes += payload_bytes;
     }
 
-    /// True if this fills a node's room for reads and that for catching up, by its bytes.
-    pub(in crate::paxos) const fn fills_both_rooms(self, limits: &Limits) -> bool {
+    /// True if this reaches a node's byte limits both for reads and for catching up.
+    pub(in crate::paxos) const fn is_at_both_limits(self, limits: &Limits) -> bool {
         self.count / 2 >= VALUES_MIN && self.bytes / 2 >= limits.in_flight_bytes
     }
 
     /// True if this is less than `count` gathers and `bytes`, both divided by `parts`.
-    fn has_room(self, (count, bytes): (usize, usize), parts: usize) -> bool {
+    fn has_capacity(self, (count, bytes): (usize, usize), parts: usize) -> bool {
         self.count < (count / parts).max(1)
             && (self.count * parts < VALUES_MIN || self.bytes < bytes / parts)
     }
@@ -90,19 +90,19 @@ impl Gathers {
         self.all.retain(|slot, gather| gather.is_for_applied() || *slot > applied);
     }
 
-    /// True if `slot` may be gathered for a read or a repair. Repairs have only a part of the room,
+    /// True if `slot` may be gathered for a read or a repair. Repairs have only a part of the capacity,
     /// because reads come first.
-    pub(super) fn has_room(&self, slot: Slot, is_repair: bool, limits: &Limits) -> bool {
+    pub(super) fn has_capacity(&self, slot: Slot, is_repair: bool, limits: &Limits) -> bool {
         // A long value beyond repair must not take the bytes of reads for ever.
         let reads =
             GatherLoad { bytes: self.for_applied.bytes - self.repairs.bytes, ..self.for_applied };
-        let has_room = if is_repair {
-            self.repairs.has_room((limits.gathers, limits.in_flight_bytes), REPAIR_PARTS)
+        let has_capacity = if is_repair {
+            self.repairs.has_capacity((limits.gathers, limits.in_flight_bytes), REPAIR_PARTS)
         } else {
-            reads.has_room((limits.gathers, self.read_limit.bytes()), 1)
+            reads.has_capacity((limits.gathers, self.read_limit.bytes()), 1)
         };
         self.get(slot).is_some_and(Gather::is_for_applied)
-            || self.for_applied.count < limits.gathers && has_room
+            || self.for_applied.count < limits.gathers && has_capacity
     }
 
     pub(super) const fn repair_count(&self) -> usize {
@@ -132,5 +132,5 @@ impl Gathers {
 
 /// So many values of any size are gathered at once: they are read, sent and decoded side by side.
 pub(in crate::paxos) const VALUES_MIN: usize = 3;
-/// Repairs have the least room of reads divided by this.
+/// Repairs have the least capacity of reads divided by this.
 const REPAIR_PARTS: usize = 4;
