@@ -186,6 +186,26 @@ mod tests {
     }
 
     #[test]
+    fn a_batch_passes_in_trains_that_fit_the_bucket_unless_its_link_has_faults() {
+        // 960 packets of 1,000 bytes take 7.68 ms, less the 0.25 ms of the bucket. It holds 31.
+        for (loss, expected_count) in [(0.0, 32), (1e-9, 960)] {
+            let mut netem = network(LinkModel::Duplex, Some(1));
+            netem.set_card(address(1), &CardConfig { rate_mbit: 1000.0, queue_bytes: 0 });
+            netem.set_default_link(LinkConfig { loss, ..LinkConfig::default() });
+            for _ in 0..16 {
+                netem.handle_batch(Instant::ZERO, (address(1), address(2)), &[0; 60 * 958], 958);
+            }
+            let (mut now, mut lengths) = (Instant::ZERO, Vec::new());
+            while let Some(due) = netem.poll_timeout() {
+                now = due;
+                lengths.extend(netem.poll_deliver(now).map(|train| train.datagrams().len()));
+            }
+            assert_eq!((lengths.len(), lengths.iter().sum()), (expected_count, 960));
+            assert!(now.as_nanos().abs_diff(7_430_000) < 1000, "{now:?}");
+        }
+    }
+
+    #[test]
     fn an_ordinary_queue_overflows_without_telling_its_sender() {
         for path in [(1, 2), (9, 1)] {
             let mut netem = network(LinkModel::Duplex, None);

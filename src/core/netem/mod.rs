@@ -33,11 +33,12 @@ use sites::Distance;
 use std::cmp::Ordering;
 use std::collections::{BTreeMap, BinaryHeap, VecDeque};
 use std::net::SocketAddr;
+use std::slice::Chunks;
 use std::time::Duration;
 
 const DEFAULT_LINK_QUEUE_BYTES: u64 = 256 << 10;
 
-/// A datagram that has arrived.
+/// A datagram that has arrived, or a train of them (see [`Netem::handle_batch`]).
 #[derive(Clone, Debug, PartialEq, Eq)]
 pub struct Delivery {
     /// Address of the sender.
@@ -46,9 +47,18 @@ pub struct Delivery {
     pub to: SocketAddr,
     /// The payload, perhaps damaged.
     pub bytes: Vec<u8>,
+    /// Length of every datagram in `bytes` but the last.
+    pub segment_bytes: usize,
 }
 
-/// Counters since the start, in datagrams unless named otherwise.
+impl Delivery {
+    /// The datagrams, one after the other.
+    pub fn datagrams(&self) -> Chunks<'_, u8> {
+        self.bytes.chunks(self.segment_bytes)
+    }
+}
+
+/// Counters since the start, in datagrams unless named otherwise. A train counts as one.
 #[derive(Clone, Copy, Debug, Default, PartialEq, Eq)]
 pub struct NetemStats {
     /// Datagrams given to the network.
@@ -220,15 +230,43 @@ impl Netem {
         to: SocketAddr,
         bytes: Vec<u8>,
     ) {
+        let segment_bytes = bytes.len().max(1);
+        self.enter(now, Delivery { from, to, bytes, segment_bytes });
+    }
+
+    /// Accepts datagrams of `segment_bytes` each, of which the last may be shorter.
+    ///
+    /// On a link without faults, as many as fit a card's bucket stay together as a train, as they do
+    /// in tc-tbf(8). At gigabit rates, single datagrams would take the processor from the nodes.
+    pub fn handle_batch(
+        &mut self,
+        now: Instant,
+        (from, to): (SocketAddr, SocketAddr),
+        contents: &[u8],
+        segment_bytes: usize,
+    ) {
+        let segment_bytes = segment_bytes.max(1);
+        let undelayed = LinkConfig { delay_ms: 0.0, ..self.link_mut(from, to).config.clone() };
+        let most_count = if undelayed.is_clear() { contents.len() } else { 1 };
+        let count_of = |queue: &mut Shaper| queue.train_count(segment_bytes);
+        let counts =
+            [self.sending_queue(from).map(count_of), self.receiving_queue(to).map(count_of)];
+        let count = counts.into_iter().flatten().fold(most_count, usize::min).max(1);
+        for train in contents.chunks(count * segment_bytes) {
+            self.enter(now, Delivery { from, to, bytes: train.to_vec(), segment_bytes });
+        }
+    }
+
+    fn enter(&mut self, now: Instant, delivery: Delivery) {
+        let Delivery { from, to, .. } = delivery;
         self.stats.sent += 1;
-        self.stats.bytes_sent += bytes.len() as u64;
-        let delivery = Delivery { from, to, bytes };
+        self.stats.bytes_sent += delivery.bytes.len() as u64;
         let has_room = self.queued_bytes + delivery.bytes.len() <= self.config.max_queued_bytes;
         let Some(card) = self.sending_queue(from) else {
             let is_free = self.receiving_queue(to).is_none();
             return self.pass_link(now, is_free, has_room, delivery);
         };
-        let passed = if has_room { card.pass(now, delivery.bytes.len()) } else { None };
+        let passed = if has_room { card.pass(now, &delivery) } else { None };
         match passed {
             Some(leaves_card) => self.pass_link(leaves_card, false, has_room, delivery),
             None => self.stats.overflowed += 1,
@@ -285,7 +323,7 @@ impl Netem {
             self.queued_bytes -= delivery.bytes.len();
             let queue = if is_received { None } else { self.receiving_queue(delivery.to) };
             let Some(queue) = queue else { return Some(delivery) };
-            match queue.pass(at, delivery.bytes.len()) {
+            match queue.pass(at, &delivery) {
                 Some(passed) => self.enqueue(passed, true, delivery),
                 None => self.stats.overflowed += 1,
             }
@@ -317,8 +355,7 @@ impl Netem {
             return;
         }
         let is_lost = !config.down && link.draws_loss(&mut rng);
-        let passed =
-            if config.down || is_lost { None } else { link.shaper.pass(now, delivery.bytes.len()) };
+        let passed = if config.down || is_lost { None } else { link.shaper.pass(now, &delivery) };
         match passed {
             None if config.down => self.stats.partitioned += 1,
             None if is_lost => self.stats.lost += 1,

@@ -3,7 +3,7 @@
 //! Except in the model `egress` it is a token bucket, as in tc-tbf(8): after a pause, the first
 //! [`bucket_bytes`] pass at once. The bucket also makes up for timers that fire late.
 
-use super::{CardRoom, LinkModel};
+use super::{CardRoom, Delivery, LinkModel};
 use crate::time::{Duration, Instant};
 
 #[derive(Clone, Debug)]
@@ -46,12 +46,20 @@ impl Shaper {
         CardRoom { bytes: room as usize, ready_at: now + waiting.saturating_sub(ahead / 2) }
     }
 
-    /// When a datagram of `bytes` that arrives at `now` has passed; `None` if the queue is full.
-    pub fn pass(&mut self, now: Instant, bytes: usize) -> Option<Instant> {
+    /// The datagrams that may pass as one: they fit the bucket, and are a small part of the queue.
+    #[expect(clippy::cast_possible_truncation, reason = "what a card sends in microseconds")]
+    pub fn train_count(&self, segment_bytes: usize) -> usize {
+        let bytes = self.bucket_bytes.min(self.queue_bytes as f64 / 16.0);
+        bytes as usize / (segment_bytes + self.header_bytes)
+    }
+
+    /// When a delivery that arrives at `now` has passed; `None` if the queue is full.
+    pub fn pass(&mut self, now: Instant, delivery: &Delivery) -> Option<Instant> {
         if !self.is_limited() {
             return Some(now);
         }
-        let bytes = (bytes + self.header_bytes) as f64;
+        let bytes =
+            (delivery.bytes.len() + delivery.datagrams().len().max(1) * self.header_bytes) as f64;
         let owed_bytes = self.free_at.since(now).as_nanos() as f64 / self.nanos_per_byte;
         let queued_bytes = owed_bytes - self.bucket_bytes;
         if queued_bytes > 0.0 && queued_bytes + bytes > self.queue_bytes as f64 {

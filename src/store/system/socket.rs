@@ -234,6 +234,11 @@ impl NodeSocket {
         })
     }
 
+    /// Makes the next call for datagrams ask the kernel, although the runtime has seen none arrive.
+    pub(crate) fn expect_input(&mut self) {
+        self.inputs.leave_unread();
+    }
+
     /// Receives like [`Self::recv_batch`], but stops once `f` returns false.
     ///
     /// Datagrams that the kernel coalesced with the current one are still passed to `f`. All others
@@ -246,8 +251,11 @@ impl NodeSocket {
         while let Some(arrived) =
             self.emulated.as_mut().and_then(|emulated| emulated.arrived.pop_front())
         {
-            count += 1;
-            if !f(arrived.from, &arrived.bytes) {
+            count += arrived.datagrams().len();
+            if !arrived
+                .datagrams()
+                .fold(true, |goes_on, datagram| goes_on & f(arrived.from, datagram))
+            {
                 break;
             }
         }
@@ -261,14 +269,14 @@ impl NodeSocket {
         'rounds: loop {
             for at in &mut self.unread {
                 let RecvMeta { addr, len, stride, timestamp, .. } = self.received[at];
-                let datagrams = self.buffers[at * RECV_BUFFER_BYTES..][..len].chunks(stride.max(1));
+                let contents = &self.buffers[at * RECV_BUFFER_BYTES..][..len];
                 if let Some(emulated) = &mut self.emulated
-                    && emulated.hold_received(addr, timestamp, datagrams.clone())
+                    && emulated.hold_received(addr, timestamp, contents, stride)
                 {
                     continue;
                 }
                 let mut goes_on = true;
-                for datagram in datagrams {
+                for datagram in contents.chunks(stride.max(1)) {
                     goes_on &= f(addr, datagram);
                     count += 1;
                 }

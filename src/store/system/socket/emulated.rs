@@ -7,7 +7,6 @@ use distkv_core::time::{Duration, Instant};
 use distkv_core::transport::Transmit;
 use std::collections::VecDeque;
 use std::net::SocketAddr;
-use std::slice::Chunks;
 use std::time::UNIX_EPOCH;
 
 #[derive(Debug)]
@@ -33,7 +32,7 @@ impl Emulated {
     pub fn hold_sent(&mut self, now: Instant, transmit: &Transmit) -> bool {
         let is_held = !self.netem.is_clear(self.local, transmit.to);
         if is_held {
-            self.enter(now, self.local, transmit.to, transmit.datagrams());
+            self.enter(now, (self.local, transmit.to), &transmit.contents, transmit.segment_bytes);
         }
         is_held
     }
@@ -44,14 +43,15 @@ impl Emulated {
         &mut self,
         from: SocketAddr,
         stamp: Option<Duration>,
-        datagrams: Chunks<'_, u8>,
+        contents: &[u8],
+        segment_bytes: usize,
     ) -> bool {
         let Some(clock) = self.clock.filter(|_| !self.netem.is_clear(from, self.local)) else {
             return false;
         };
         let age = stamp.and_then(|stamp| (UNIX_EPOCH + stamp).elapsed().ok()).unwrap_or_default();
         let at = Instant::ZERO + clock.now().since(Instant::ZERO + age);
-        self.enter(at, from, self.local, datagrams);
+        self.enter(at, (from, self.local), contents, segment_bytes);
         true
     }
 
@@ -63,14 +63,17 @@ impl Emulated {
             if self.clock.is_some() {
                 self.rests_until = now + REST;
             }
-            let (to, segment_bytes) = (delivery.to, delivery.bytes.len());
+            let Delivery { to, segment_bytes, .. } = delivery;
             let joins = |last: &&mut Transmit| {
-                (last.to, last.segment_bytes) == (to, segment_bytes)
-                    && last.contents.len() + segment_bytes <= (32 * segment_bytes).min(60_000)
+                last.segment_bytes == segment_bytes
+                    && last.contents.len().is_multiple_of(segment_bytes)
+                    && last.contents.len() + delivery.bytes.len()
+                        <= (64 * segment_bytes).min(65_000)
             };
             if delivery.from != self.local {
                 self.arrived.push_back(delivery);
-            } else if let Some(last) = batches.last_mut().filter(joins) {
+            } else if let Some(last) = batches.iter_mut().rfind(|last| last.to == to).filter(joins)
+            {
                 last.contents.extend_from_slice(&delivery.bytes);
             } else {
                 batches.push(Transmit { to, segment_bytes, contents: delivery.bytes });
@@ -90,15 +93,19 @@ impl Emulated {
         Some(self.netem.poll_timeout()?.max(self.rests_until))
     }
 
-    fn enter(&mut self, at: Instant, from: SocketAddr, to: SocketAddr, datagrams: Chunks<'_, u8>) {
+    fn enter(
+        &mut self,
+        at: Instant,
+        (from, to): (SocketAddr, SocketAddr),
+        contents: &[u8],
+        segment_bytes: usize,
+    ) {
         let shared = self.shared.as_ref().zip(self.netem.shared_free_at(from));
         let shared = shared.map(|(shared, free_at)| {
             *free_at = shared.lock();
             shared
         });
-        for datagram in datagrams {
-            self.netem.handle_datagram(at, from, to, datagram.to_vec());
-        }
+        self.netem.handle_batch(at, (from, to), contents, segment_bytes);
         if let Some(shared) = shared
             && let Some(free_at) = self.netem.shared_free_at(from)
         {
