@@ -5,6 +5,10 @@
 //! for the next sync. Messages that tell of unsynced state stay inside the replica until the sync
 //! has ended (rule 9). After a failed write or sync the driver must be dropped.
 
+mod backlog;
+
+pub use backlog::Responder;
+
 use crate::config::SyncThread;
 use crate::netem::CardRoom;
 use crate::replica::{BATCH_BYTES, Output, Replica, Ticket};
@@ -13,9 +17,10 @@ use crate::storage::{Disk, Log, LogError, OpenError, StoredValue};
 use crate::time::{Duration, Instant};
 use crate::transport::Transmit;
 use crate::types::{Bytes, Record};
+use backlog::Backlog;
 
-/// What a driver needs of the network, the clock and the operator.
-pub trait Network {
+/// What a driver with the disk `D` needs of the network, the clock and the operator.
+pub trait Network<D> {
     /// The node's clock.
     fn now(&self) -> Instant;
 
@@ -30,6 +35,16 @@ pub trait Network {
 
     /// Takes a line of the trace.
     fn trace(&mut self, line: String);
+
+    /// Runs `work`, which may wait long for the disk. Meanwhile, `responder` should get the input.
+    fn wait_for_disk<T: Send>(
+        &mut self,
+        log: &mut Log<D>,
+        _responder: Responder<'_>,
+        work: impl FnOnce(&mut Log<D>) -> T + Send,
+    ) -> T {
+        work(log)
+    }
 }
 
 /// Bounds of a driver.
@@ -59,6 +74,9 @@ pub struct NodeDriver<D> {
     /// The start of the latest sync, and the duration of the last finished one.
     sync_began: Instant,
     sync_took: Duration,
+    /// The duration of the last append that may have started a segment.
+    roll_over_took: Duration,
+    backlog: Backlog,
     /// The card accepts nothing until then.
     held_until: Option<Instant>,
     space_due: Instant,
@@ -78,12 +96,7 @@ pub struct NodeDriver<D> {
 impl<D: Disk> NodeDriver<D> {
     /// A driver that looks at the free space in its first iteration.
     #[must_use]
-    pub const fn new(
-        replica: Replica,
-        log: Log<D>,
-        config: NodeDriverConfig,
-        now: Instant,
-    ) -> Self {
+    pub fn new(replica: Replica, log: Log<D>, config: NodeDriverConfig, now: Instant) -> Self {
         Self {
             replica,
             log,
@@ -95,6 +108,8 @@ impl<D: Disk> NodeDriver<D> {
             syncing_size: SyncSize::EMPTY,
             sync_began: now,
             sync_took: Duration::ZERO,
+            roll_over_took: Duration::ZERO,
+            backlog: Backlog::default(),
             held_until: None,
             space_due: now,
             unchecked_bytes: 0,
@@ -118,7 +133,7 @@ impl<D: Disk> NodeDriver<D> {
     ///
     /// # Errors
     /// [`LogError`] when the disk fails.
-    pub fn turn(&mut self, network: &mut impl Network) -> Result<(), LogError> {
+    pub fn turn(&mut self, network: &mut impl Network<D>) -> Result<(), LogError> {
         if !std::mem::replace(&mut self.has_told_found, true) {
             self.replica.handle_found(network.now(), &self.log.take_found());
         }
@@ -140,31 +155,42 @@ impl<D: Disk> NodeDriver<D> {
         }
         if std::mem::take(&mut self.is_compaction_due) {
             // The work is in proportion to what was written, so that nobody waits for long.
-            self.log.compact_in_step()?;
+            self.with_log(network, self.is_disk_slow(), Log::compact_in_step)?;
         }
-        if network.now() >= self.upkeep_at {
+        if network.now() >= self.upkeep_at && self.backlog.is_empty() {
             self.keep_up(network)?;
         }
         Ok(())
     }
 
     /// Drops some surplus shards or, if there are none, frees their space or cleans at rest.
-    fn keep_up(&mut self, network: &impl Network) -> Result<(), LogError> {
+    fn keep_up(&mut self, network: &mut impl Network<D>) -> Result<(), LogError> {
         self.replica.look_for_surplus(|slot| self.log.surplus_after(slot));
-        let (replica, now) = (&self.replica, network.now());
-        let rate = replica.healing_bytes_per_second(now);
+        let (now, is_slow) = (network.now(), self.is_disk_slow());
+        let rate = self.replica.healing_bytes_per_second(now);
+        let (until, step_bytes) = (self.replica.surplus_until(), rate / UPKEEP_STEPS_PER_SECOND);
+        // The step itself asks the replica, so it cannot run beside it.
+        if is_slow && !self.log.surplus().is_empty() {
+            self.with_log(network, true, |log| log.make_room_for_surplus(until, step_bytes))?;
+            if !self.backlog.is_empty() {
+                return Ok(());
+            }
+        }
+        let replica = &self.replica;
         let kept = |stored: &StoredValue| replica.kept_shards(stored);
-        let read_bytes =
-            self.log.drop_surplus(replica.surplus_until(), rate / UPKEEP_STEPS_PER_SECOND, kept)?;
+        let read_bytes = self.log.drop_surplus(replica.surplus_until(), step_bytes, kept)?;
         let is_idle = self.syncing.is_none();
         let may_clean = is_idle && replica.is_resting(now) && !replica.has_snapshot_work();
-        self.has_upkeep = read_bytes > 0
-            || is_idle && self.log.free_surplus(CLEANED_BYTES)?
-            || may_clean && self.log.clean_at_rest(CLEANED_BYTES)?;
-        if self.has_upkeep && is_idle {
-            // Otherwise all copies would wait for the sync of the next client.
-            self.log.sync()?;
-        }
+        self.has_upkeep = self.with_log(network, is_slow && is_idle, |log| {
+            let has_worked = read_bytes > 0
+                || is_idle && log.free_surplus(CLEANED_BYTES)?
+                || may_clean && log.clean_at_rest(CLEANED_BYTES)?;
+            if has_worked && is_idle {
+                // Otherwise all copies would wait for the sync of the next client.
+                log.sync()?;
+            }
+            Ok::<_, LogError>(has_worked)
+        })?;
         let pause = Duration::from_micros(
             (read_bytes * 1_000_000 / rate).max(1_000_000 / UPKEEP_STEPS_PER_SECOND),
         );
@@ -235,10 +261,18 @@ impl<D: Disk> NodeDriver<D> {
     /// When the next iteration is due, unless something arrives or a sync ends before.
     #[must_use]
     pub fn poll_timeout(&self) -> Option<Instant> {
+        if !self.backlog.is_empty() {
+            return Some(Instant::ZERO);
+        }
         let upkeep_at = self.has_upkeep.then_some(self.upkeep_at);
-        let timers =
-            [self.replica.poll_timeout(), upkeep_at, self.held_until, Some(self.space_due)];
+        let timers = [self.poll_replica_timeout(), upkeep_at, Some(self.space_due)];
         timers.into_iter().flatten().min()
+    }
+
+    /// When [`Responder::respond`] is due, unless something arrives before.
+    #[must_use]
+    pub fn poll_replica_timeout(&self) -> Option<Instant> {
+        self.replica.poll_timeout().into_iter().chain(self.held_until).min()
     }
 
     /// From now on the space counts as short, or as the disk says.
@@ -280,61 +314,114 @@ impl<D: Disk> NodeDriver<D> {
         self.log.check_invariants();
     }
 
-    fn drain(&mut self, network: &mut impl Network) -> Result<(), LogError> {
-        self.hold(network);
+    /// The node without its log, for a caller that lets the disk's time pass by itself.
+    pub const fn responder(&mut self) -> Responder<'_> {
+        let Self { replica, backlog, held_until, .. } = self;
+        Responder { replica, backlog, held_until }
+    }
+
+    /// Runs `work` on the log. If it `may_wait` long for the disk, the node goes on answering.
+    fn with_log<T: Send>(
+        &mut self,
+        network: &mut impl Network<D>,
+        may_wait: bool,
+        work: impl FnOnce(&mut Log<D>) -> T + Send,
+    ) -> T {
+        let Self { replica, backlog, held_until, log, .. } = self;
+        if !may_wait {
+            return work(log);
+        }
+        network.wait_for_disk(log, Responder { replica, backlog, held_until }, work)
+    }
+
+    /// True if the few syncs of a new segment would be noticed as silence.
+    fn is_disk_slow(&self) -> bool {
+        self.sync_took >= SLOW_SYNC || self.roll_over_took >= SLOW_SYNC * 4
+    }
+
+    fn drain(&mut self, network: &mut impl Network<D>) -> Result<(), LogError> {
+        self.responder().hold(network);
         let mut announced_count = 0;
-        while let Some(output) = self.replica.poll_output(network.now()) {
-            match output {
-                Output::Transmit(transmit) => self.send(network, transmit),
-                Output::Persist { ticket, records } => {
-                    for record in &records {
-                        self.unchecked_bytes += record_bytes(record);
-                        self.appended_size.add(record);
-                    }
-                    self.log.append(&records)?;
-                    self.appended = Some(ticket);
-                }
-                Output::Read { ticket, slot } => {
-                    self.ask_ahead(network);
-                    // A slot that cannot be read is damaged, and the replica repairs it.
-                    let stored = self.log.read(slot)?;
-                    announced_count = match announced_count {
-                        0 => self.announce_reads(),
-                        count => count - 1,
-                    };
-                    self.replica.handle_read(network.now(), ticket, stored);
-                }
-                Output::ReadIndex { slot, part } => {
-                    let part = self.log.read_index_part(slot, part)?;
-                    self.replica.handle_index_read(network.now(), part);
-                }
-                Output::Reclaim { floor, slots, is_last: false, .. } => {
-                    self.log.drop_slots(floor, &slots)?;
-                }
-                Output::Reclaim { floor, slots, is_sound, is_last: true } => {
-                    self.log.reclaim(floor, &slots, is_sound)?;
-                }
-                Output::Control { caller, command } => {
-                    let answer = network.control(&command);
-                    self.replica.handle_controlled(network.now(), caller, answer);
-                }
-                Output::Trace(line) => network.trace(line),
+        // What comes in meanwhile waits for the next iteration, so that this one ends.
+        for _ in 0..self.backlog.len() {
+            let Some(output) = self.backlog.pop() else { break };
+            self.carry_out(network, output, &mut announced_count)?;
+        }
+        while let Some(output) = self.responder().next_for_log(network) {
+            if self.backlog.is_empty() {
+                self.carry_out(network, output, &mut announced_count)?;
+            } else {
+                self.backlog.push(output);
             }
         }
         Ok(())
     }
 
-    fn send(&mut self, network: &mut impl Network, transmit: Transmit) {
-        network.send(transmit);
-        self.hold(network);
+    /// Does what `output` asks of the log. `announced_count` reads are known to the disk already.
+    fn carry_out(
+        &mut self,
+        network: &mut impl Network<D>,
+        output: Output,
+        announced_count: &mut usize,
+    ) -> Result<(), LogError> {
+        match output {
+            Output::Persist { ticket, records } => {
+                self.append(network, &records)?;
+                self.appended = Some(ticket);
+            }
+            Output::Read { ticket, slot } => {
+                self.ask_ahead(network);
+                // A slot that cannot be read is damaged, and the replica repairs it.
+                let stored = self.log.read(slot)?;
+                *announced_count = match *announced_count {
+                    0 => self.announce_reads(),
+                    count => count - 1,
+                };
+                self.replica.handle_read(network.now(), ticket, stored);
+            }
+            Output::ReadIndex { slot, part } => {
+                let part = self.log.read_index_part(slot, part)?;
+                self.replica.handle_index_read(network.now(), part);
+            }
+            Output::Reclaim { floor, slots, is_last: false, .. } => {
+                self.log.drop_slots(floor, &slots)?;
+            }
+            Output::Reclaim { floor, slots, is_sound, is_last: true } => {
+                let is_slow = self.is_disk_slow();
+                self.with_log(network, is_slow, |log| log.reclaim(floor, &slots, is_sound))?;
+            }
+            Output::Transmit(_) | Output::Control { .. } | Output::Trace(_) => {
+                unreachable!("the responder has handled these")
+            }
+        }
+        Ok(())
+    }
+
+    fn append(
+        &mut self,
+        network: &mut impl Network<D>,
+        records: &[Record],
+    ) -> Result<(), LogError> {
+        for record in records {
+            self.unchecked_bytes += record_bytes(record);
+            self.appended_size.add(record);
+        }
+        if !self.log.may_roll_over(records) {
+            return self.log.append(records);
+        }
+        let began = network.now();
+        self.with_log(network, true, |log| log.append(records))?;
+        self.roll_over_took = network.now().since(began);
+        Ok(())
     }
 
     /// Sends what peers can work on while this node reads its log.
-    fn ask_ahead(&mut self, network: &mut impl Network) {
+    fn ask_ahead(&mut self, network: &mut impl Network<D>) {
         let now = network.now();
         if self.replica.ask_ahead(now, |slot| self.log.held_bytes(slot)) {
             while let Some(transmit) = self.replica.poll_transmit(now) {
-                self.send(network, transmit);
+                network.send(transmit);
+                self.responder().hold(network);
             }
         }
     }
@@ -346,13 +433,6 @@ impl<D: Disk> NodeDriver<D> {
             self.log.read_ahead(*slot);
         }
         slots.len()
-    }
-
-    /// Lets the replica send only as much as the card accepts.
-    fn hold(&mut self, network: &mut impl Network) {
-        let room = network.room();
-        self.held_until = (room.bytes == 0).then_some(room.ready_at);
-        self.replica.hold_transmits(room.bytes);
     }
 
     fn check_space(&mut self, now: Instant) {
@@ -423,6 +503,8 @@ const QUICK_BYTES_MIN: usize = 256 << 10;
 const QUICK_SYNC: Duration = Duration::from_millis(2);
 /// Beside a sync of this length, waking a thread costs nothing.
 const LONG_SYNC: Duration = Duration::from_millis(5);
+/// From this length on, the log does all work that may sync beside the replica.
+const SLOW_SYNC: Duration = Duration::from_millis(20);
 /// The free space is checked after so many shard bytes, too.
 const SPACE_CHECK_BYTES: usize = 8 << 20;
 
@@ -436,7 +518,7 @@ mod tests {
     /// A network that loses everything, at one moment.
     struct Nowhere(Instant);
 
-    impl Network for Nowhere {
+    impl<D> Network<D> for Nowhere {
         fn now(&self) -> Instant {
             self.0
         }

@@ -10,14 +10,34 @@
 
 use super::disk::{Disk, DiskError};
 use super::error::LogError;
+use super::log::{Backing, Log};
 use super::options::SEGMENT_BYTES_MIN;
 use super::record::{EncodedRecord, TRAILER_BYTES, Trailer};
 use super::segment_table::Segment;
 use super::segments::{SegmentLog, file_name};
-use crate::types::Slot;
+use crate::types::{Record, Slot};
 
 /// The file of a dead segment. It has no segment's name, so that no recovery takes it for the log.
 pub(super) const SPARE: &str = "spare";
+
+impl<D: Disk> Log<D> {
+    /// True if appending `records` may start a new segment, which takes several syncs.
+    pub(crate) fn may_roll_over(&self, records: &[Record]) -> bool {
+        let Backing::Disk(log) = &self.backing else { return false };
+        let most_bytes = |record: &Record| match record {
+            Record::Accept { meta, shards, .. } => {
+                let body: usize =
+                    shards.iter().map(|shard| shard.bytes.len() + SHARD_EXTRA_BYTES).sum();
+                body + meta.header.len() + RECORD_EXTRA_BYTES
+            }
+            Record::Index { bytes, .. } => bytes.len() + STATE_BYTES,
+            Record::Chosen { .. } | Record::Progress { .. } => RECORD_EXTRA_BYTES,
+            Record::Promise { .. } | Record::Peer { .. } | Record::Refused { .. } => STATE_BYTES,
+        };
+        let bytes: usize = records.iter().map(most_bytes).sum();
+        log.cursor as usize + bytes + STATE_BYTES > log.capacity as usize
+    }
+}
 
 impl<D: Disk> SegmentLog<D> {
     /// The length of new segments. It is a small part of the live data, because the open segment
@@ -158,6 +178,10 @@ impl<D: Disk> SegmentLog<D> {
     }
 }
 
+/// Generous lengths of a record's head, of a shard's part of it, and of the repeated state.
+const RECORD_EXTRA_BYTES: usize = 256;
+const SHARD_EXTRA_BYTES: usize = 16;
+const STATE_BYTES: usize = 8 << 10;
 /// Freeing less than this is not worth a system call, unless it is most of the segment.
 const GIVEN_BACK_BYTES_MIN: u64 = 64 << 10;
 /// The length of the segments of a small log.

@@ -384,7 +384,7 @@ impl<D: Disk> SegmentLog<D> {
     }
 
     /// Ensures that the next `bytes` go into one segment.
-    fn make_room(&mut self, bytes: u64) -> Result<(), LogError> {
+    pub(super) fn make_room(&mut self, bytes: u64) -> Result<(), LogError> {
         if u64::from(self.cursor) + bytes + TRAILER_BYTES > u64::from(self.capacity) {
             self.seal()?;
             self.open_segment(bytes)?;

@@ -56,6 +56,24 @@ impl<D: Disk> Log<D> {
         Ok(bytes)
     }
 
+    /// Starts a new segment now if the next step of [`Self::drop_surplus`] might have to.
+    pub(crate) fn make_room_for_surplus(
+        &mut self,
+        until: Slot,
+        budget_bytes: u64,
+    ) -> Result<(), LogError> {
+        let (slots, bytes) = self.next_surplus(until, budget_bytes);
+        let Backing::Disk(log) = &mut self.backing else { return Ok(()) };
+        let room = log.room()?;
+        if slots.is_empty() || !log.has_room_for(bytes, room) {
+            return Ok(());
+        }
+        log.check_alive()?;
+        let made = log.make_room(bytes);
+        log.has_failed |= made.is_err();
+        made
+    }
+
     /// The first slot after `slot` that may have surplus shards here.
     pub fn surplus_after(&self, slot: Slot) -> Option<Slot> {
         self.surplus().range(slot.next()..).next().copied()

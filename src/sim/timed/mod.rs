@@ -484,7 +484,15 @@ impl TimedCluster {
             ..Work::default()
         });
         let machine = &mut self.machines[timed.machine];
-        let end = machine.compute(self.now, span);
+        let computed = machine.compute(self.now, span);
+        let mut after_syncs = |from: Instant, count: u64| {
+            (0..count).fold(from, |at, _| machine.sync(at, 0, &costs) + timed.delays.draw())
+        };
+        let end = after_syncs(computed, output.blocking_sync_count);
+        let log_free_at = after_syncs(end, output.background_sync_count);
+        if log_free_at > end {
+            timed.node.free_log_at(log_free_at);
+        }
         timed.busy_until = end;
         timed.cpu += span;
         timed.iterations += 1;
@@ -494,7 +502,7 @@ impl TimedCluster {
             // The disk's thread must wake up for the sync, and the node's after it.
             let wake = micros_of(if output.is_sync_elsewhere { costs.wake_us } else { 0.0 });
             let done = if is_durable {
-                machine.sync(end + wake, bytes, &costs) + timed.delays.draw() + wake
+                machine.sync(log_free_at + wake, bytes, &costs) + timed.delays.draw() + wake
             } else {
                 end
             };

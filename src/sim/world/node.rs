@@ -9,7 +9,7 @@ use super::clock::{Clock, ClockSetting};
 use super::outsider::seal_config;
 use crate::Plant;
 use distkv_core::config::{ClusterConfig, SyncThread};
-use distkv_core::driver::{Network, NodeDriver, NodeDriverConfig};
+use distkv_core::driver::{Network, NodeDriver, NodeDriverConfig, Responder};
 use distkv_core::mutant;
 use distkv_core::netem::CardRoom;
 use distkv_core::replica::{Executed, Replica, ReplicaConfig};
@@ -107,6 +107,8 @@ struct Running {
     inbox: VecDeque<(SocketAddr, Vec<u8>)>,
     /// The end of the sync under way, in the world's time, and whether the node waits for it.
     syncing: Option<(Instant, bool)>,
+    /// Until this time of the world, the log works beside the replica.
+    log_busy_until: Option<Instant>,
 }
 
 /// The results of a step that concern the caller.
@@ -117,6 +119,9 @@ pub(crate) struct StepOutput {
     pub(crate) has_sync: bool,
     /// True if that sync is one for the disk's thread.
     pub(crate) is_sync_elsewhere: bool,
+    /// The further syncs that the log has waited for: beside the replica, and on its thread.
+    pub(crate) background_sync_count: u64,
+    pub(crate) blocking_sync_count: u64,
     pub(crate) transmits: Vec<Transmit>,
     pub(super) traces: Vec<String>,
     /// Set if its disk has failed: the node must be stopped.
@@ -229,7 +234,8 @@ impl SimNode {
         }
         driver.tell_low(now, self.is_low);
         self.boots += 1;
-        self.running = Some(Running { driver, inbox: VecDeque::new(), syncing: None });
+        self.running =
+            Some(Running { driver, inbox: VecDeque::new(), syncing: None, log_busy_until: None });
         Ok(None)
     }
 
@@ -360,13 +366,21 @@ impl SimNode {
         }
     }
 
+    /// Sets the end of the work that the log does beside the replica.
+    pub(crate) fn free_log_at(&mut self, at: Instant) {
+        if let Some(running) = &mut self.running {
+            running.log_busy_until = Some(at);
+        }
+    }
+
     /// The next time at which the node has work, in the world's time.
     pub(crate) fn timeout(&self) -> Option<Instant> {
         let running = self.running.as_ref()?;
-        let at = match running.syncing {
-            Some((done_at, true)) => done_at,
+        let at = match (running.log_busy_until, running.syncing) {
+            (None, Some((done_at, true))) => done_at,
             _ if !running.inbox.is_empty() => Instant::ZERO,
-            syncing => {
+            (Some(until), _) => until.min(self.clock.world(running.driver.poll_replica_timeout()?)),
+            (None, syncing) => {
                 let due = self.clock.world(running.driver.poll_timeout()?);
                 syncing.map_or(due, |(done_at, _)| due.min(done_at))
             }
@@ -403,7 +417,8 @@ impl SimNode {
         let ready_at = self.clock.local(room.ready_at) + Duration::from_micros(1);
         let room = CardRoom { ready_at, ..room };
         let Some(running) = &mut self.running else { return Ok(()) };
-        match running.syncing {
+        running.log_busy_until.take_if(|until| *until <= world);
+        match running.syncing.filter(|_| running.log_busy_until.is_none()) {
             Some((done_at, _)) if world >= done_at => {
                 running.syncing = None;
                 running.driver.end_sync(|| now)?;
@@ -421,12 +436,22 @@ impl SimNode {
         if running.driver.replica.poll_timeout().is_some_and(|at| at <= now) {
             running.driver.replica.handle_timeout(now);
         }
-        let is_by_caller = matches!(self.config.pace, Pace::ByCaller(_));
-        let written = if is_by_caller { running.driver.log.usage().bytes_written } else { 0 };
         let mut wire = Wire { now, room, output };
+        if running.log_busy_until.is_some() {
+            running.driver.responder().respond(&mut wire);
+            return Ok(());
+        }
+        let is_by_caller = matches!(self.config.pace, Pace::ByCaller(_));
+        let before = is_by_caller.then(|| running.driver.log.usage());
         running.driver.turn(&mut wire)?;
-        if is_by_caller {
-            output.appended_bytes = running.driver.log.usage().bytes_written - written;
+        if let Some(before) = before {
+            let after = running.driver.log.usage();
+            output.appended_bytes = after.bytes_written - before.bytes_written;
+            output.blocking_sync_count = after.syncs - before.syncs - output.background_sync_count;
+        }
+        if let (Pace::Drawn(longest), 1..) = (self.config.pace, output.background_sync_count) {
+            running.log_busy_until =
+                Some(world + drawn(&mut self.rng, longest * 3) + self.extra_sync);
         }
         if let Some(ticket) = running.driver.syncing().filter(|_| running.syncing.is_none()) {
             (output.has_sync, output.is_sync_elsewhere) = (true, !running.driver.is_sync_small());
@@ -480,7 +505,7 @@ struct Wire<'a> {
     output: &'a mut StepOutput,
 }
 
-impl Network for Wire<'_> {
+impl Network<SimDisk> for Wire<'_> {
     fn now(&self) -> Instant {
         self.now
     }
@@ -501,6 +526,19 @@ impl Network for Wire<'_> {
 
     fn trace(&mut self, line: String) {
         self.output.traces.push(line);
+    }
+
+    /// The work is done at once. Its time passes afterwards, and the node answers meanwhile.
+    fn wait_for_disk<T: Send>(
+        &mut self,
+        log: &mut Log<SimDisk>,
+        _responder: Responder<'_>,
+        work: impl FnOnce(&mut Log<SimDisk>) -> T + Send,
+    ) -> T {
+        let before = log.usage().syncs;
+        let result = work(log);
+        self.output.background_sync_count += log.usage().syncs - before;
+        result
     }
 }
 

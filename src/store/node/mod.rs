@@ -15,6 +15,7 @@ mod report;
 mod server;
 mod settings;
 mod threads;
+mod wire;
 
 pub use local_proxy::{LocalProxy, LocalProxyError};
 pub use log::LogFailure;

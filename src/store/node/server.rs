@@ -10,6 +10,7 @@ use super::log::{self, LogFailure};
 use super::own_name::check_own_name;
 use super::report::{NodeReport, ReportError};
 use super::settings;
+use super::wire::{Wire, emulated_now};
 use crate::system::FileDisk;
 use crate::system::clock::{self, Clock};
 use crate::system::control::NetemControl;
@@ -20,15 +21,14 @@ use crate::system::socket::{NodeSocket, SocketConfig, SocketError};
 use crate::system::tables::{self, NodeTables, TableError};
 use crate::system::timer::Timer;
 use distkv_core::config::ClusterConfig;
-use distkv_core::driver::{Network, NodeDriver, NodeDriverConfig};
+use distkv_core::driver::{NodeDriver, NodeDriverConfig};
 use distkv_core::events::{Event, Level};
-use distkv_core::netem::{CardRoom, LinkModel, Netem, Topology};
+use distkv_core::netem::{LinkModel, Netem, Topology};
 use distkv_core::replica::{Counter, Replica, ReplicaConfig, ReplicaError};
 use distkv_core::resources::NodeResources;
 use distkv_core::storage::LogError;
 use distkv_core::time::{Duration, Instant};
-use distkv_core::transport::Transmit;
-use distkv_core::types::{Bytes, Durability, NodeId};
+use distkv_core::types::{Durability, NodeId};
 use std::net::SocketAddr;
 use std::path::PathBuf;
 use std::sync::Arc;
@@ -330,22 +330,9 @@ impl Server {
         if let Some(netem) = self.socket.netem_mut() {
             netem.set_nodes(self.driver.replica.member_addresses());
         }
-        // The clock is read after each datagram is received, so that none is judged by a time from
-        // before a pause. Input behind a full batch waits for the next iteration.
-        let (clock, replica, control) = (self.clock, &mut self.driver.replica, &self.control);
-        self.socket.recv_while(|from, bytes| {
-            if !control.is_cut_from(from) {
-                replica.handle_datagram(clock.now(), from, bytes);
-            }
-            !replica.is_batch_full()
-        });
+        let (clock, socket, control) = (self.clock, &mut self.socket, &mut self.control);
+        Wire { clock, node, socket, control }.feed(&mut self.driver.replica);
         let now = self.clock.now();
-        if replica.poll_timeout().is_some_and(|due| due <= now) {
-            replica.handle_timeout(now);
-        }
-        // Datagrams that the kernel did not accept earlier are sent first. What it does not accept
-        // below stays queued until the socket wakes the node, which then sends what was held back.
-        self.socket.flush();
         if now >= self.files_due {
             self.files_due = now + SPACE_CHECK_INTERVAL;
             self.check_files()?;
@@ -489,43 +476,6 @@ impl Server {
     }
 }
 
-/// The driver's network: the node's socket, and the operators' control of the emulated network.
-struct Wire<'a> {
-    clock: Clock,
-    node: NodeId,
-    socket: &'a mut NodeSocket,
-    control: &'a mut NetemControl,
-}
-
-impl Network for Wire<'_> {
-    fn now(&self) -> Instant {
-        self.clock.now()
-    }
-
-    fn room(&mut self) -> CardRoom {
-        if self.socket.has_queued() {
-            // The socket wakes the node when the kernel accepts more.
-            return CardRoom { bytes: 0, ready_at: self.clock.now() + FAR };
-        }
-        let now = emulated_now(self.socket, self.clock);
-        self.socket.room(now)
-    }
-
-    fn send(&mut self, transmit: Transmit) {
-        let now = emulated_now(self.socket, self.clock);
-        self.socket.send(now, transmit);
-    }
-
-    fn control(&mut self, command: &Bytes) -> Vec<u8> {
-        self.control.handle(self.socket.netem_mut(), command)
-    }
-
-    fn trace(&mut self, line: String) {
-        let millis = self.clock.now().as_nanos() as f64 / 1e6;
-        say(std::io::stderr(), format_args!("{millis:.3} {} {line}", self.node));
-    }
-}
-
 /// Opens the node's socket, with its part of the emulated network if there is one.
 fn bind(
     cluster: &ClusterConfig,
@@ -559,12 +509,6 @@ fn bind(
     Ok(socket)
 }
 
-/// The time for the emulated network. Without an emulated network, the time is not used, and no
-/// clock is read.
-fn emulated_now(socket: &mut NodeSocket, clock: Clock) -> Instant {
-    if socket.netem_mut().is_some() { clock.now() } else { Instant::ZERO }
-}
-
 /// The next request for a report. Waits forever if the node has no HTTP endpoints.
 async fn next(questions: &mut Option<mpsc::Receiver<Question>>) -> Option<Question> {
     match questions {
@@ -584,9 +528,8 @@ fn data_error(options: &NodeOptions, reason: String) -> NodeError {
 
 const REPORT_SIGNAL: SignalKind = SignalKind::user_defined1();
 const SPACE_CHECK_INTERVAL: Duration = Duration::from_secs(1);
-const FAR: Duration = Duration::from_secs(3600);
 
 /// Prints a line. Errors are ignored, so that a full disk or a closed pipe does not stop the node.
-fn say(mut to: impl std::io::Write, line: std::fmt::Arguments<'_>) {
+pub(super) fn say(mut to: impl std::io::Write, line: std::fmt::Arguments<'_>) {
     let _ = writeln!(to, "{line}");
 }

@@ -45,6 +45,8 @@ struct PromiseJob {
     entries_bytes: usize,
     /// True after each page, until there is room for the next one on its way.
     is_paused: bool,
+    /// The ballot and the shards of the slot that is being read, as of the request.
+    expected: Option<(Ballot, ShardSet)>,
 }
 
 impl Paxos {
@@ -125,6 +127,7 @@ impl Paxos {
             entries: Vec::new(),
             entries_bytes: 0,
             is_paused: false,
+            expected: None,
         };
         // Only the latest promise is worth sending.
         self.promising.cancel();
@@ -159,11 +162,19 @@ impl Paxos {
         match job.slots.pop_front() {
             Some(slot) => {
                 let purpose = ReadPurpose::Promise { job: job.id };
+                job.expected = self.newest_record(slot);
                 self.promising.job = Some(job);
                 self.read(slot, purpose);
             }
             None => self.send_page(now, &mut job, true),
         }
+    }
+
+    /// The ballot and the shards that the log's records of `slot` must show.
+    fn newest_record(&self, slot: Slot) -> Option<(Ballot, ShardSet)> {
+        let entry = self.acceptor.entries().get(slot);
+        let entry = entry.filter(|entry| !entry.is_chosen || !breaks(Mutant::AnswersOlderOfChosen));
+        entry.map(|entry| (entry.ballot, entry.held))
     }
 
     /// Handles the log's answer for one slot of a promise.
@@ -182,12 +193,14 @@ impl Paxos {
             intact.union(stored.damaged)
         };
         // A slot may have several records. If the newest is lost, the log answers with an older
-        // one, which must not count (rule 13).
-        let entry = self.acceptor.entries().get(slot);
-        let entry = entry.filter(|entry| !entry.is_chosen || !breaks(Mutant::AnswersOlderOfChosen));
+        // one, which must not count (rule 13). A busy log may answer late, and then lacks what was
+        // accepted since the request. That came after the promise, which need not report it.
+        let states = [job.expected, self.newest_record(slot)];
         let stored = stored.filter(|stored| {
-            let is_newest = entry.is_none_or(|entry| {
-                stored.ballot >= entry.ballot && claimed_by(stored).contains_all(entry.held)
+            let is_newest = states.iter().any(|state| {
+                state.is_none_or(|(ballot, held)| {
+                    stored.ballot >= ballot && claimed_by(stored).contains_all(held)
+                })
             });
             enforced(Rule::NewestRecordAnswers, is_newest)
         });

@@ -1,6 +1,6 @@
 //! Regression tests for faults that were found with the model.
 
-use super::super::{Message, PromiseEntry, RoleName};
+use super::super::{Message, Output, PromiseEntry, RoleName, ShardedValue};
 use super::cluster::{Cluster, Flight};
 use crate::config::{EpochConfig, Policy};
 use crate::types::{Ballot, Code, NodeId, ShardSet, Slot};
@@ -526,4 +526,32 @@ fn a_deaf_node_does_not_keep_one_without_state_from_its_leader() {
     let paxos = cluster.paxos_mut(lost);
     paxos.handle_message(now, deaf, Message::PreVote { ballot, number: 1 });
     assert_eq!(paxos.restore_progress(), None);
+}
+
+#[test]
+fn a_late_answer_of_the_log_to_a_promise_is_no_damage() {
+    let mut cluster = Cluster::new(Policy::Replicate, 1, 3);
+    let old = cluster.elect();
+    let [new, slow] = [1, 2].map(|step| (old + step) % 3);
+    cluster.pass(300, |_| false);
+    let slot = cluster.propose(old, "a", 20).slot;
+    cluster.settle(|flight| flight.to == old);
+    cluster.crash(old);
+    cluster.now = cluster.now + Duration::from_secs(5);
+    let (now, stored) = (cluster.now, cluster.nodes[usize::from(slow)].written.read(slot).unwrap());
+    let (paxos, ballot) = (cluster.paxos_mut(slow), stored.ballot.next_for(NodeId(new)));
+    paxos.handle_message(now, new, Message::Prepare { ballot, attempt: 1, released: Ballot::ZERO });
+    loop {
+        match paxos.poll_output(now).expect("the promise reads the slot") {
+            Output::Persist { ticket, .. } => paxos.handle_persisted(now, ticket),
+            Output::Read { slot: read } => break assert_eq!(read, slot),
+            Output::Send { .. } | Output::ReadIndex { .. } | Output::Trace(_) => {}
+        }
+    }
+    // The candidate has won without this node, whose log is still busy.
+    let value = ShardedValue { meta: stored.meta.clone(), shards: stored.shards.clone() };
+    let accept = Message::Accept { ballot, commit: Slot::ZERO, entries: vec![value] };
+    paxos.handle_message(now, new, accept);
+    paxos.handle_read(now, slot, Some(stored));
+    assert!(paxos.is_sound());
 }

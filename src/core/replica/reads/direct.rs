@@ -12,7 +12,7 @@ use crate::time::Instant;
 use crate::types::{Bytes, Shape, Slot};
 use std::collections::VecDeque;
 
-/// The gets that wait for a read of the log. None of them outlasts its loop iteration.
+/// The gets that wait for a read of the log.
 #[derive(Debug, Default)]
 pub(in crate::replica) struct ShardReads {
     queued: VecDeque<ShardRead>,

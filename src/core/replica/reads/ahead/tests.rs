@@ -32,7 +32,7 @@ impl Wire {
     }
 }
 
-impl Network for Wire {
+impl<D> Network<D> for Wire {
     fn now(&self) -> Instant {
         self.now
     }
