@@ -5,7 +5,7 @@ use super::ClientMachine;
 use super::backlog::{Ending, SMALL_BYTES_MAX};
 use super::long_waits::Prospect;
 use super::operation::{ClientOutcome, OperationState, PendingOperation, Token};
-use crate::kv::{Op, Read, Refusal, Request, Route, Wanted};
+use crate::kv::{Inquiry, Op, Read, Refusal, Request, Route, Wanted};
 use crate::time::{Duration, Instant};
 use crate::transport::{MessageId, SendError};
 use crate::types::{Bytes, ReadMode, Slot};
@@ -128,11 +128,22 @@ impl ClientMachine {
         self.timers.insert((at, token));
     }
 
+    /// Tells `member` that a value which may wait there is no longer worth its bandwidth.
+    fn report_expired(&mut self, now: Instant, token: Token, member: usize) {
+        let write = self.operations.get(&token).filter(|operation| operation.op.value_bytes() > 0);
+        let Some((session, sequence)) = write.and_then(|write| write.request) else { return };
+        let (read, op) = (Read::default(), Op::Control { command: Inquiry::Expired.encode() });
+        let report = Request { session, sequence, answered_below: 0, read, op };
+        // If the queue is full, the write is merely carried out.
+        let _ = self.transport.send(now, self.members[member].address, &report.encode());
+    }
+
     pub(super) fn handle_timer(&mut self, now: Instant, token: Token) {
         let Some(operation) = self.operations.get_mut(&token) else { return };
         operation.timer = None;
         if operation.is_due(now) {
-            if matches!(operation.state, OperationState::Sent { .. }) {
+            if let OperationState::Sent { member, .. } = operation.state {
+                self.report_expired(now, token, member);
                 self.lose_attempt(now, token);
             }
             let Some(operation) = self.operations.get(&token) else { return };

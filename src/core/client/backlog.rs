@@ -29,7 +29,7 @@ pub(super) struct Backlog {
     held: BTreeSet<Name>,
     window: AdmissionWindow,
     limit: InFlightLimit,
-    /// The longest recent time from the start of an operation to its answer.
+    /// The longest recent time from the start of an operation to its answer, at the present window.
     latency: Duration,
     /// The number of operations that were in flight before the last answer.
     depth: usize,
@@ -135,7 +135,7 @@ impl Backlog {
     pub(super) fn end(&mut self, now: Instant, permit: Permit, ending: Ending) {
         match ending {
             Ending::Answered { member, bytes } => {
-                self.latency = permit.age(now).max(self.latency * 15 / 16);
+                self.latency = self.window.latency_now(now, &permit).max(self.latency * 15 / 16);
                 self.depth = self.window.admitted_count();
                 if bytes > SMALL_BYTES_MAX {
                     self.limit.note_ended(now, member, permit.admitted_at(), bytes);

@@ -33,12 +33,21 @@ timeouts! { |election, resend|
     election = election,
     /// Queues on slow links add at most this grace to the times that wait for an answer.
     grace_max = election * 10,
+    /// A follower postpones its campaign in these steps while a value of its leader is arriving.
+    election_postponed = election / 8,
+    /// If all members fall silent while long messages keep coming, that counts as a queue of up to this
+    /// length. A node that is cut off from the members alone notices it later by the resulting grace.
+    crowded_out_max = election * 3 / 8,
     /// On slow links, heartbeats come at least this far apart, so that they do not fill the link.
     slow_heartbeat_min = election / 2,
     /// They come at most this far apart, which the grace of such links covers.
     slow_heartbeat_max = election * 2,
     /// A leader or an entry node admits so much that a value queues this long behind earlier ones.
-    admitted_queue = election * 3 / 2,
+    /// Less would leave the link idle while a slow disk starts a segment.
+    admitted_queue = election * 5 / 4,
+    /// Only this part of that queue may be at the leader's link. More would stop writes for long after
+    /// a drop in bandwidth, because proposed values cannot be taken back.
+    admitted_unsent = election * 5 / 8,
     /// The same for a leader that also orders dispersed values. These wait in the log behind its own,
     /// and the next leader would have to recover them all.
     admitted_queue_dispersed = election / 4,
@@ -103,6 +112,9 @@ timeouts! { |election, resend|
     /// A follower holds up values if one has waited for it alone for so long, which is less than
     /// `admitted_queue`.
     held_up_value = election / 2,
+    /// Others get more shards in place of a follower whose log has stalled for so long. An error costs
+    /// more than a slow disk takes to start a segment.
+    late_stalled = election * 4,
     /// Dispersed shards count as lost after this time and four round trips, if later ones have come or
     /// their entry node is slow.
     overtaken_shards = election,

@@ -4,7 +4,8 @@
 //! The window is the measured delivery rate times a target latency, which is the latency without
 //! queues plus a fixed queueing time, or half as much again on a long path. By Little's law, admitted
 //! work then takes about that latency on any link. While operations meet the target, the window does
-//! not shrink, because their rate then shows only the offered load.
+//! not shrink, because their rate then shows only the offered load. An unused window decays, because
+//! the link may have become slower.
 //!
 //! Invariant: work is admitted only while the bytes in flight are below the window, or while fewer
 //! operations are in flight than keep a pipeline busy. So a value of any size passes. The settings
@@ -18,6 +19,8 @@ use crate::time::{Duration, Instant};
 #[derive(Clone, Debug)]
 pub(crate) struct AdmissionWindow {
     bytes: usize,
+    /// The window before any measurement.
+    initial_bytes: usize,
     queueing_time: Duration,
     target_max: Duration,
     /// The latency without queues as far as it is known, and the present round trip of the path.
@@ -37,6 +40,8 @@ pub(crate) struct Permit {
     round: u64,
     /// The operations in flight at its admission, itself included. Short ones count as one together.
     depth: usize,
+    /// The bytes that were in flight before it.
+    ahead_bytes: usize,
 }
 
 /// One measurement of the delivery rate. It lasts until all work that was in flight at its start has
@@ -60,6 +65,10 @@ struct Latencies {
 }
 
 impl Permit {
+    pub(crate) const fn bytes(&self) -> usize {
+        self.bytes
+    }
+
     pub(crate) const fn admitted_at(&self) -> Instant {
         self.admitted_at
     }
@@ -85,8 +94,10 @@ impl AdmissionWindow {
     /// A window that lets admitted work queue for `queueing_time`.
     pub(crate) fn new(queueing_time: Duration) -> Self {
         let millis = usize::try_from(queueing_time.as_millis()).unwrap_or(usize::MAX);
+        let bytes = millis.saturating_mul(INITIAL_BYTES_PER_MS).max(LEAST_BYTES);
         Self {
-            bytes: millis.saturating_mul(INITIAL_BYTES_PER_MS).max(LEAST_BYTES),
+            bytes,
+            initial_bytes: bytes,
             queueing_time,
             target_max: Duration::MAX,
             shortest: None,
@@ -99,7 +110,7 @@ impl AdmissionWindow {
 
     /// The same window, but with `bytes` until the first measurement.
     pub(crate) const fn starting_at(self, bytes: usize) -> Self {
-        Self { bytes, ..self }
+        Self { bytes, initial_bytes: bytes, ..self }
     }
 
     /// The same window for a sender that may mistake the queue of others for a long path.
@@ -110,7 +121,11 @@ impl AdmissionWindow {
     /// The bytes that are delivered in `span`, at the rate that the window assumes.
     pub(crate) fn bytes_in(&self, span: Duration) -> usize {
         let bytes = self.bytes as u128 * span.as_nanos() / self.target().as_nanos().max(1);
-        usize::try_from(bytes).unwrap_or(usize::MAX).max(self.bytes)
+        usize::try_from(bytes).unwrap_or(usize::MAX)
+    }
+
+    pub(crate) const fn bytes(&self) -> usize {
+        self.bytes
     }
 
     pub(crate) const fn admitted_bytes(&self) -> usize {
@@ -129,13 +144,27 @@ impl AdmissionWindow {
     /// Counts an operation on `bytes` as in flight.
     pub(crate) fn admit(&mut self, now: Instant, bytes: usize) -> Permit {
         if self.admitted_count == 0 {
+            let halvings = now.since(self.round.began).as_secs() / HALF_LIFE_SECONDS;
+            let decayed = self.bytes.unbounded_shr(u32::try_from(halvings).unwrap_or(u32::MAX));
+            self.bytes = decayed.max(self.initial_bytes).min(self.bytes);
             // Idle time says nothing about the delivery rate.
             self.begin_round(now);
         }
         self.admitted_bytes += bytes;
         self.admitted_count += 1;
         let depth = self.admitted_count.min(self.admitted_bytes.div_ceil(LEAST_BYTES));
-        Permit { bytes, admitted_at: now, round: self.round.number, depth }
+        let ahead_bytes = self.admitted_bytes - bytes;
+        Permit { bytes, admitted_at: now, round: self.round.number, depth, ahead_bytes }
+    }
+
+    /// The latency of an operation that ends `now`, reduced as far as the window has shrunk since its
+    /// admission.
+    pub(crate) fn latency_now(&self, now: Instant, permit: &Permit) -> Duration {
+        if permit.ahead_bytes <= self.bytes {
+            return permit.age(now);
+        }
+        let share = (self.bytes + permit.bytes) as f64 / (permit.ahead_bytes + permit.bytes) as f64;
+        permit.age(now).mul_f64(share)
     }
 
     /// Ends an operation that says nothing about the path.
@@ -231,6 +260,8 @@ impl AdmissionWindow {
 const INITIAL_BYTES_PER_MS: usize = 1000;
 /// Below this, a window would only hold back short values, whose latency is not that of their bytes.
 const LEAST_BYTES: usize = 16 << 10;
+/// An idle window halves in this time, down to its initial size.
+const HALF_LIFE_SECONDS: u64 = 2;
 /// The window is at most so many times the bytes of a round, since a short burst overstates a rate.
 const GROWTH_MAX: u128 = 8;
 
@@ -298,6 +329,21 @@ mod tests {
                 }
             }
         }
+    }
+
+    #[test]
+    fn an_idle_window_decays_to_its_initial_size() {
+        let mut path = Path::new();
+        path.run(100.0, 1, 64_000);
+        path.in_flight.drain(..).for_each(|(_, permit)| path.window.release(permit));
+        let after = |seconds| {
+            let mut window = path.window.clone();
+            let permit = window.admit(path.window.round.began + Duration::from_secs(seconds), 1);
+            window.release(permit);
+            window.bytes
+        };
+        assert!(after(1) > 4_000_000);
+        assert_eq!([after(4), after(1000)], [after(1) / 4, 400_000]);
     }
 
     #[test]

@@ -34,6 +34,8 @@ pub enum Inquiry {
     Lag,
     /// Asks for the keys from `start` on as they were at the slot of a pin, without their values.
     PinnedKeys { pin: u64, start: Vec<u8> },
+    /// Says that the write with the same session and sequence has expired. It gets no answer.
+    Expired,
 }
 
 /// The answer to an [`Inquiry`].

@@ -246,7 +246,7 @@ impl Paxos {
         let (spreading, context, _) = self.spreading_mut();
         let Some(cut_off) = spreading.replicator.check_chain(now, context) else { return };
         let (health, view, spreading) = self.health_mut();
-        let late = health.followers.find_late(now, view, spreading.replicator.has_offers());
+        let late = health.followers.find_late(now, view, &spreading.replicator);
         let (spreading, context, _) = self.spreading_mut();
         if !late.is_empty() && spreading.replicator.reassign(context, late) {
             self.trace(|| format!("sends more shards in place of {late:?}"));

@@ -230,6 +230,11 @@ impl Paxos {
         self.catch_up.note_relay(now, from);
     }
 
+    /// Lets other members get the next long value first (rule 37).
+    pub(crate) const fn rotate_precedence(&mut self) {
+        self.spreading.rotate_precedence();
+    }
+
     /// The percentage of a busy path that `message` is assured of, if it helps `to` to catch up.
     pub(crate) fn background_share(&self, to: u8, message: &Message) -> Option<u8> {
         super::catch_up::background_share(&self.health, to, message)

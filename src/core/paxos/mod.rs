@@ -51,7 +51,7 @@ pub(crate) use message::Advice;
 pub use message::{Ack, Envelope, Message, Promise, PromiseEntry, ShardedValue, Want};
 pub(crate) use message::{DispersalId, DispersalMessage, RequestId};
 pub(crate) use slot_window::{SlotWindow, capacity_kept};
-pub(crate) use spreading::{Ended, Ending, Hop, Offered, Put, Route};
+pub(crate) use spreading::{Ended, Ending, Hop, Offered, Put, Route, Subject};
 
 use crate::coding::NamedBackend;
 use crate::config::{ClusterConfig, EpochConfig, Epochs, Limits, NamedPolicy, Quorums, Settings};

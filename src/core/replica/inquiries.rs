@@ -10,6 +10,9 @@ use std::collections::BTreeMap;
 
 impl Replica {
     pub(super) fn handle_inquiry(&mut self, now: Instant, caller: Caller, inquiry: &Inquiry) {
+        if *inquiry == Inquiry::Expired {
+            return self.withdraw(caller);
+        }
         let takes_part = !self.paxos.is_barred() && self.paxos.standing() == MemberStanding::Member;
         let finding = takes_part.then(|| self.find(now, inquiry)).flatten();
         let answer = pack(&finding.ok_or("this node cannot tell")).into();
@@ -63,6 +66,7 @@ impl Replica {
                 let is_allowed = self.paxos.settings().allows_netem_control;
                 is_allowed.then(|| self.forget_paths()).map(|()| Finding::Count(0))
             }
+            Inquiry::Expired => None,
             Inquiry::Redundancy => self.redundancy().map(Finding::Redundancy),
             Inquiry::ValuesToRepair => Some(Finding::Count(self.values_to_repair())),
             Inquiry::Lag => self

@@ -213,6 +213,8 @@ pub struct Replica {
     batch: Option<(Ticket, Vec<Record>)>,
     /// Bytes that the driver can send now; 0 holds all datagrams back.
     room_bytes: usize,
+    /// What some long messages yield the link to.
+    urgent: Option<peers::yielding::Urgent>,
     read_tickets: VecDeque<(ReadTicket, Slot, LogReader)>,
     next_read: u64,
     garbage_count: u64,
@@ -321,6 +323,7 @@ impl Replica {
             waits_since: None,
             batch: None,
             room_bytes: usize::MAX,
+            urgent: None,
             read_tickets: VecDeque::new(),
             next_read: 0,
             garbage_count: 0,

@@ -81,6 +81,9 @@ pub struct TransportConfig {
     /// It must be at least twice `give_up_ms`, and longer than any delay of a datagram in the
     /// network.
     pub idle_ms: u64,
+    /// Whether the nodes that complete a quorum get a large value first if the link is otherwise
+    /// idle. With `false`, all followers share the link equally, as in most published systems.
+    pub quorum_first: bool,
 }
 
 impl Default for TransportConfig {
@@ -112,6 +115,7 @@ impl Default for TransportConfig {
             unreachable_ms: 250,
             give_up_ms: 30_000,
             idle_ms: 600_000,
+            quorum_first: true,
         }
     }
 }

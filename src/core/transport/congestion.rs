@@ -4,10 +4,13 @@
 //! - **The longer a queue is, the less a sender may keep in it** ([`allowance`]). Heartbeats wait in
 //!   the same queue, so it must stay far below an election timeout however much it could hold. All
 //!   senders see the same delay, and so get equal shares.
+//! - **Only the way to the peer counts.** Acknowledgements wait behind the data of the opposite
+//!   direction, and a smaller window would not shorten that queue. So the rules see round trips
+//!   without it, and the bytes whose acknowledgements wait there come on top of the window.
 //! - **Loss is congestion if a queue stands, or if it comes in a long run.** The window then shrinks by
 //!   up to three tenths in a round trip, down to two datagrams, as TCP's does. On a hop of a chain, a
-//!   standing queue is no such evidence: the acknowledgements wait behind the values that the peer
-//!   forwards, so a queue always stands. The first rule and the following ones still apply there.
+//!   standing queue is no such evidence: that path has its link to itself, so its own queue always
+//!   stands, and no other path would fill the gaps that a small window leaves after random loss.
 //! - **So is loss that takes only the ends of bursts.** A queue may be too short to measure, but once
 //!   it is full, it drops the rest of a burst. Random loss leaves holes within bursts. One such hole
 //!   ends the suspicion, as does a long time without loss. Until then, bursts are kept short.
@@ -19,6 +22,7 @@
 
 use crate::time::{Duration, Instant};
 use crate::transport::config::{ETHERNET_BYTES, TransportConfig, USUAL_MAX_WINDOW_BYTES};
+use crate::transport::one_way::{OneWay, Returning, Timestamp, micros};
 use crate::transport::queueing::Queueing;
 
 #[derive(Clone, Debug)]
@@ -35,11 +39,15 @@ pub(super) struct Congestion {
     tail_losses: usize,
     /// True if the window or its pace has held data back in the present round, and in the last one.
     is_limiting: [bool; 2],
+    /// The queues of the whole round trip, which timeouts follow.
     pub queueing: Queueing,
-    /// True between two members. A path to a client may queue [`CLIENT_SHARES`] times as much.
-    pub is_between_members: bool,
-    /// So may a path between members until this time. The acknowledgements of a chain wait behind the
-    /// values of clients, which would otherwise come in four times as fast as they are passed on.
+    one_way: OneWay,
+    /// The queues of the way to the peer: its round trips leave out those of the way back.
+    forward: Queueing,
+    /// The latest of those round trips.
+    forward_rtt: Duration,
+    returning: Returning,
+    /// Until this time, the path may queue [`WIDE_SHARES`] times as much as others.
     pub wide_until: Instant,
     /// Until this time, the path is a hop of a chain.
     pub relay_until: Instant,
@@ -73,30 +81,31 @@ impl Congestion {
             tail_losses: 0,
             is_limiting: [false; 2],
             queueing: Queueing::new(),
-            is_between_members: false,
+            one_way: OneWay::default(),
+            forward: Queueing::new(),
+            forward_rtt: Duration::ZERO,
+            returning: Returning::default(),
             wide_until: Instant::ZERO,
             relay_until: Instant::ZERO,
         }
     }
 
+    /// The bytes that may be unacknowledged.
     pub const fn window_bytes(&self) -> usize {
-        self.window_bytes
-    }
-
-    /// Forgets the path, because the peer has restarted.
-    pub fn restart(&mut self, config: &TransportConfig) {
-        *self = Self { is_between_members: self.is_between_members, ..Self::new(config) };
+        self.window_bytes + self.returning.bytes()
     }
 
     /// A datagram may be sent while fewer bytes than this are in flight.
     pub fn usable_bytes(&self, now: Instant) -> usize {
-        if self.queueing.is_draining(now) {
+        // If the way there was free, this sender has nothing to drain.
+        if self.forward.is_draining(now) || self.queueing.is_draining(now) && self.forward.has_stood
+        {
             ETHERNET_BYTES / 2
         } else if self.is_overflowing() {
             // The last datagram may otherwise exceed the window by most of its length.
-            self.window_bytes - (ETHERNET_BYTES * 3 / 4).min(self.window_bytes / 2)
+            self.window_bytes() - (ETHERNET_BYTES * 3 / 4).min(self.window_bytes / 2)
         } else {
-            self.window_bytes
+            self.window_bytes()
         }
     }
 
@@ -114,41 +123,58 @@ impl Congestion {
         }
     }
 
+    /// The round trip over which to pace a window, if a queue stands on the way back. Acknowledgements
+    /// then come in bunches, and a pace that followed each of them would pass the bunches on.
+    pub fn steady_rtt(&self) -> Option<Duration> {
+        let mean = self.queueing.mean_rtt();
+        (mean.saturating_sub(self.forward.mean_rtt()) >= SHORTEST_QUEUE_BACK).then_some(mean)
+    }
+
     /// Notes that a larger window would be used. Only then does it grow.
     pub const fn note_limiting(&mut self) {
         self.is_limiting[0] = true;
     }
 
-    /// Handles the round trip of a packet sent at `sent_at`.
+    /// Handles the round trip of a packet. The peer may have told when it arrived.
     pub fn on_sample(
         &mut self,
         now: Instant,
-        sent_at: Instant,
+        (sent_at, arrived_at): (Instant, Option<Timestamp>),
         rtt: Duration,
         config: &TransportConfig,
     ) {
-        if !self.queueing.sample(now, sent_at, rtt) {
-            return;
+        self.queueing.sample(now, sent_at, rtt, Duration::ZERO);
+        let (least, mean) = (self.queueing.least_rtt(), self.queueing.mean_rtt());
+        self.forward_rtt = arrived_at.map_or(rtt, |arrived_at| {
+            least + self.one_way.queueing_delay(sent_at, arrived_at, rtt - least)
+        });
+        if self.forward.sample(now, sent_at, self.forward_rtt, mean) {
+            self.returning.end_round(now);
+            (self.clustered_bytes, self.is_limiting) = (0, [false, self.is_limiting[0]]);
+            let (queued, allowed) = self.queued_and_allowed(now, self.forward.mean_rtt());
+            let smaller = self.window_bytes - queued.saturating_sub(allowed) / 3;
+            self.window_bytes = smaller.max(config.window_of(LEAST_DATAGRAMS));
         }
-        (self.clustered_bytes, self.is_limiting) = (0, [false, self.is_limiting[0]]);
-        let (queued, allowed) = self.queued_and_allowed(now, self.queueing.mean_rtt());
-        let smaller = self.window_bytes - queued.saturating_sub(allowed) / 3;
-        self.window_bytes = smaller.max(config.window_of(LEAST_DATAGRAMS));
+        // A longer queue on the way back counts at once, and a shorter one after a round.
+        let back = (rtt - self.forward_rtt).max(mean.saturating_sub(self.forward.mean_rtt()));
+        // After a drop in bandwidth, both ways have long queues, and the rate is still the old one.
+        let excess = self.forward.delay_in(self.forward_rtt).saturating_sub(LONGEST_QUEUE);
+        let room = self.most_bytes(config).saturating_sub(self.window_bytes);
+        // These bytes leave in a burst when the way back clears, which a short queue cannot take.
+        let is_wanted = back >= SHORTEST_QUEUE_BACK && !self.is_overflowing();
+        let most_bytes = if is_wanted { room.min(2 * self.window_bytes) } else { 0 };
+        self.returning.aim_at(back.saturating_sub(excess * 4), most_bytes);
     }
 
-    /// Handles the arrival of `bytes`. The last of them were sent at `sent_at`, and took `rtt`.
-    pub fn on_ack(
-        &mut self,
-        bytes: usize,
-        sent_at: Instant,
-        rtt: Duration,
-        config: &TransportConfig,
-    ) {
+    /// Handles the arrival of `bytes`, after the sample of the last of them, sent at `sent_at`.
+    pub fn on_ack(&mut self, bytes: usize, sent_at: Instant, config: &TransportConfig) {
+        self.returning.on_ack(bytes);
         if self.is_limiting == [false; 2] || self.is_recovering(sent_at) {
             return;
         }
-        let (queued, allowed) = self.queued_and_allowed(sent_at, rtt.max(self.queueing.mean_rtt()));
-        let (window, is_free) = (self.window_bytes, !self.queueing.is_standing());
+        let (queued, allowed) =
+            self.queued_and_allowed(sent_at, self.forward_rtt.max(self.forward.mean_rtt()));
+        let (window, is_free) = (self.window_bytes, !self.forward.is_standing());
         let steady = config.window_of(1) * bytes.min(window) / window;
         // A queue too short to measure overflows again where it last did, so that is neared slowly.
         let is_near_loss = window.abs_diff(self.before_loss_bytes) < self.before_loss_bytes / 5;
@@ -181,8 +207,8 @@ impl Congestion {
             || 2 * losses.gap_count > config.max_ack_ranges;
         let kept = if self.is_overflowing() || losses.longest_run >= OVERFLOW_RUN {
             floor
-        } else if self.queueing.is_standing() && now >= self.relay_until {
-            let (queued, _) = self.queued_and_allowed(now, self.queueing.standing_rtt());
+        } else if self.forward.is_standing() && now >= self.relay_until {
+            let (queued, _) = self.queued_and_allowed(now, self.forward.standing_rtt());
             (window - queued).max(floor)
         } else if is_heavy {
             config.window_of(config.min_window_datagrams)
@@ -213,6 +239,7 @@ impl Congestion {
         self.window_bytes =
             self.window_bytes.min(config.window_of(config.initial_window_datagrams));
         (self.threshold_bytes, self.before_loss_bytes) = (usize::MAX, 0);
+        self.returning = Returning::default();
         self.forget_losses();
     }
 
@@ -247,12 +274,9 @@ impl Congestion {
 
     /// The bytes that a full window keeps in queues at this round trip, and those that it may.
     fn queued_and_allowed(&self, now: Instant, rtt: Duration) -> (usize, usize) {
-        let micros =
-            |time: Duration| u64::from(u32::try_from(time.as_micros()).unwrap_or(u32::MAX));
-        let delay_us = micros(self.queueing.delay_in(rtt));
+        let delay_us = micros(self.forward.delay_in(rtt));
         let queued = self.window_bytes as u64 * delay_us / micros(rtt).max(1);
-        let shares =
-            if self.is_between_members && now >= self.wide_until { 1 } else { CLIENT_SHARES };
+        let shares = if now < self.wide_until { WIDE_SHARES } else { 1 };
         [queued, allowance(delay_us).saturating_mul(shares)]
             .map(|bytes| usize::try_from(bytes).unwrap_or(usize::MAX))
             .into()
@@ -262,19 +286,22 @@ impl Congestion {
 /// The bytes that a sender may keep in a queue: two datagrams at 128 ms, and eight times as much at
 /// half the delay. Four senders then cause about 120 ms at 1 Mbit/s, and 30 ms at 200 Mbit/s.
 fn allowance(delay_us: u64) -> u64 {
-    (LEAST_DATAGRAMS * ETHERNET_BYTES) as u64 * 128_000_u64.pow(3)
+    (LEAST_DATAGRAMS * ETHERNET_BYTES) as u64 * micros(LONGEST_QUEUE).pow(3)
         / delay_us.saturating_pow(3).max(1)
 }
 
 const LEAST_DATAGRAMS: usize = 2;
+/// A sender may keep only its least window in a queue of this length.
+const LONGEST_QUEUE: Duration = Duration::from_millis(128);
+/// The window itself covers a shorter queue on the way back.
+const SHORTEST_QUEUE_BACK: Duration = Duration::from_millis(5);
 /// On a short path, a larger window would only fill the receiver's socket.
 const LOCAL_WINDOW_BYTES: usize = 4 << 20;
 const BYTES_PER_MILLISECOND: usize = 2 << 20;
 /// Below so many datagrams, one more in each round trip would make a tenth of them overflow.
 const CROWDED_DATAGRAMS: usize = 8;
-/// A client's acknowledgements wait in the leader's queue. With the share of one follower, its values
-/// would come in more slowly than the leader can pass them on.
-const CLIENT_SHARES: u64 = 4;
+/// Enough for a path that lags to catch up with its equals.
+const WIDE_SHARES: u64 = 4;
 /// So many losses in a row are no chance: a queue has overflowed.
 const OVERFLOW_RUN: usize = 6;
 /// Nor are so many losses at the ends of bursts, without one within a burst.

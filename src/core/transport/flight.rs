@@ -213,7 +213,7 @@ impl PacketsInFlight {
         }
         if let Some(sent_at) = newest_sent_at {
             let bytes = before_bytes - self.bytes_in_flight;
-            path.congestion.on_ack(bytes, sent_at, path.rtt.latest, path.config);
+            path.congestion.on_ack(bytes, sent_at, path.config);
         }
         if is_progress {
             self.pto_count = 0;
@@ -332,7 +332,7 @@ impl PacketsInFlight {
         } else {
             path.rtt.sample(took, ack.delay);
         }
-        path.congestion.on_sample(now, sent_at, path.rtt.latest, path.config);
+        path.congestion.on_sample(now, (sent_at, ack.arrived_at), path.rtt.latest, path.config);
         path.rtt.allow_for(path.congestion.queueing.ack_delay(now));
         Some(sent_at)
     }

@@ -9,6 +9,7 @@ use crate::time::{Duration, Instant};
 use crate::transport::config::TransportConfig;
 use crate::transport::line::HEAD_BYTES;
 use crate::transport::lossless::Run;
+use crate::transport::one_way::Timestamp;
 use crate::transport::outbox::reassembly_charge;
 use crate::transport::partial::Partial;
 use crate::transport::ranges::RangeSet;
@@ -335,14 +336,14 @@ impl Inbox {
             return None;
         }
         let ranges = (1 + room / wire::ACK_RANGE_BYTES).min(config.max_ack_ranges);
-        let delay = now.since(self.largest_received_at);
+        let times = (Timestamp::of(self.largest_received_at), now.since(self.largest_received_at));
         let free = (config.max_reassembly_bytes as u64).saturating_sub(held) + self.partial_bytes;
         let window = free.min(config.max_reassembly_bytes_per_peer as u64);
         // Only a pause is told as 0, because only its end is told without being asked.
         let window =
             if self.is_paused { 0 } else { u32::try_from(window.max(1)).unwrap_or(u32::MAX) };
         self.has_told_pause = self.is_paused;
-        let is_whole = wire::put_ack(out, (&self.packets, self.told_below), delay, window, ranges);
+        let is_whole = wire::put_ack(out, (&self.packets, self.told_below), times, window, ranges);
         (self.ack_deadline, self.unacked_count) = (None, 0);
         // One acknowledgement answers a whole burst. On a path with losses it is sent twice,
         // because losing it would cost the sender a timeout.

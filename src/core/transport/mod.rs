@@ -23,6 +23,7 @@ mod incarnations;
 mod line;
 mod lossless;
 mod mtu;
+mod one_way;
 mod outbox;
 mod outgoing;
 mod pacer;
@@ -39,6 +40,7 @@ mod table;
 #[cfg(test)]
 mod tests;
 mod wire;
+mod yielding;
 
 pub use config::{TransportConfig, TransportConfigError};
 pub use event::{SendError, Transmit, TransportEvent};
@@ -86,6 +88,8 @@ struct LocalEnd {
     window_wait: Duration,
     /// The bytes sent to members since the start.
     member_bytes: u64,
+    /// The time of the last fragment from any peer.
+    last_part: Instant,
 }
 
 impl LocalEnd {
@@ -125,6 +129,8 @@ pub struct Transport {
     ready: VecDeque<usize>,
     /// Counts to four. Urgent peers go first unless it is 0.
     rotation: u8,
+    /// True if a message to some member may be yielding.
+    has_yielding: bool,
     line: Line,
     timers: BTreeSet<(Instant, usize)>,
     control: VecDeque<(SocketAddr, Vec<u8>)>,
@@ -150,6 +156,7 @@ impl Transport {
             shared: LocalEnd {
                 window_wait: Duration::ZERO,
                 member_bytes: 0,
+                last_part: Instant::ZERO,
                 config,
                 local_epoch,
                 binding,
@@ -172,11 +179,12 @@ impl Transport {
             full_until: Instant::ZERO,
             ready: VecDeque::new(),
             rotation: 0,
+            has_yielding: false,
             line: Line::default(),
             timers: BTreeSet::new(),
             control: VecDeque::new(),
             first_id: 0,
-            first_packet_number: 0,
+            first_packet_number: wire::FIRST_PACKET_NUMBER,
         }
     }
 
@@ -311,6 +319,12 @@ impl Transport {
         let id = peer.outbox.push(now, to, parts, share, config)?;
         if is_first {
             peer.last_progress = now;
+        }
+        if peer.yielding.is_some()
+            && share.is_none()
+            && peer.outbox.unsent_large_bytes(id).is_some()
+        {
+            peer.yielding = None;
         }
         self.queued_at_most += bytes;
         Ok(MessageId(id))
@@ -455,18 +469,15 @@ impl Transport {
         self.shared.member_bytes
     }
 
-    /// Lets the path to `to` queue as much as one to a client for a while. It then gets four times the
-    /// share of a full link that another member's path has.
+    /// Gives the path to `to` four times the usual share of a full link for a while.
     pub(crate) fn widen(&mut self, now: Instant, to: SocketAddr) {
         if let Some(peer) = self.find(to).and_then(|at| self.peers[at].as_deref_mut()) {
             peer.congestion.wide_until = now + WIDE_TIME;
         }
     }
 
-    /// Notes that the path to `to` is a hop of a chain for a while. It is widened, because it
-    /// stands for the paths to all followers behind it.
+    /// Notes that the path to `to` is a hop of a chain for a while.
     pub(crate) fn note_relay(&mut self, now: Instant, to: SocketAddr) {
-        self.widen(now, to);
         if let Some(peer) = self.find(to).and_then(|at| self.peers[at].as_deref_mut()) {
             peer.congestion.relay_until = now + WIDE_TIME;
         }

@@ -116,22 +116,25 @@ impl Outbox {
         self.messages.front()?.as_ref().map(|message| message.queued_at)
     }
 
-    /// Changes the length of datagrams. Whole messages that no longer fit are split; fragments are
-    /// cut when they are sent.
+    /// Changes the length of datagrams. Short messages that no longer fit become the next large ones;
+    /// fragments are cut when they are sent.
     pub fn set_datagram_bytes(&mut self, bytes: usize) {
         if self.whole_bytes_max == whole_limit(bytes) {
             return;
         }
         self.whole_bytes_max = whole_limit(bytes);
-        let mut small = std::mem::take(&mut self.small);
-        small.retain(|id| match self.cut(Item::Whole { id: *id }) {
-            Item::Whole { .. } => true,
-            part @ (Item::Range { .. } | Item::Reset { .. }) => {
-                self.retransmit.push_back(part);
-                false
+        let most_bytes = self.whole_bytes_max;
+        // A message that has begun stays first, because its bytes may fill the peer's window.
+        let first_free = usize::from(self.next_large().is_some_and(|id| !self.is_waiting(id)));
+        for id in std::mem::take(&mut self.small).into_iter().rev() {
+            let Some(message) = self.message(id) else { continue };
+            message.is_large = message.total as usize > most_bytes;
+            if message.is_large {
+                self.large.insert(first_free, id);
+            } else {
+                self.small.push_front(id);
             }
-        });
-        self.small = small;
+        }
         for at in 0..self.retransmit.len() {
             self.retransmit[at] = self.cut(self.retransmit[at]);
         }
@@ -295,6 +298,17 @@ impl Outbox {
         slot(self.base_id, &self.messages, id).is_some_and(|message| {
             if message.is_large { message.next_offset < message.total } else { waits(&self.small) }
         })
+    }
+
+    /// The bytes of a large message that were never sent, and its length.
+    pub fn unsent_large_bytes(&self, id: u64) -> Option<(usize, usize)> {
+        let message = slot(self.base_id, &self.messages, id).filter(|message| message.is_large)?;
+        Some(((message.total - message.next_offset) as usize, message.total as usize))
+    }
+
+    /// The large message that is sent next.
+    pub fn next_large(&self) -> Option<u64> {
+        self.large.front().copied()
     }
 
     /// The large messages of which no part was sent.

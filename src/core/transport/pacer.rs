@@ -1,8 +1,7 @@
 //! Spreads the datagrams of a congestion window over a round trip.
 
 use crate::time::{Duration, Instant};
-use crate::transport::config::TransportConfig;
-use crate::transport::rtt::{GRANULARITY, Rtt};
+use crate::transport::rtt::GRANULARITY;
 
 /// After shorter pauses of pacing, each datagram would cost a timer and a system call of its own.
 const PAUSE_MIN: Duration = Duration::from_micros(250);
@@ -24,13 +23,9 @@ impl Pacer {
         &mut self,
         now: Instant,
         bytes: usize,
-        rtt: &Rtt,
+        rtt: Duration,
         (window_bytes, burst_bytes): (usize, usize),
-        config: &TransportConfig,
     ) {
-        if !is_paced(rtt, config) {
-            return;
-        }
         self.full_at = self.full_at.max(now) + span(rtt, bytes, window_bytes);
         let burst = span(rtt, burst_bytes, window_bytes).max(GRANULARITY);
         let debt = self.full_at.since(now);
@@ -40,13 +35,9 @@ impl Pacer {
     }
 }
 
-fn is_paced(rtt: &Rtt, config: &TransportConfig) -> bool {
-    rtt.measured().is_some_and(|rtt| rtt >= Duration::from_micros(config.pacing_min_rtt_us))
-}
-
 /// Time to send `bytes` at a rate of 5/4 windows per round trip.
-fn span(rtt: &Rtt, bytes: usize, window_bytes: usize) -> Duration {
-    let nanos = rtt.smoothed.as_nanos() * bytes as u128 * 4 / (window_bytes as u128 * 5);
+fn span(rtt: Duration, bytes: usize, window_bytes: usize) -> Duration {
+    let nanos = rtt.as_nanos() * bytes as u128 * 4 / (window_bytes as u128 * 5);
     Duration::from_nanos(u64::try_from(nanos).unwrap_or(u64::MAX))
 }
 
@@ -56,14 +47,13 @@ mod tests {
 
     #[test]
     fn a_fast_pace_is_kept_with_batches_of_datagrams() {
-        let (config, mut rtt) = (TransportConfig::default(), Rtt::new(Duration::ZERO));
-        rtt.sample(Duration::from_millis(5), Duration::ZERO);
+        let rtt = Duration::from_millis(5);
         let (mut pacer, mut now, mut pauses) = (Pacer::default(), Instant::ZERO, 0);
         for _ in 0..10_000 {
             if let Some(until) = pacer.blocked_until(now) {
                 (now, pauses) = (until, pauses + 1);
             }
-            pacer.on_sent(now, 8000, &rtt, (4_000_000, 64_000), &config);
+            pacer.on_sent(now, 8000, rtt, (4_000_000, 64_000));
         }
         // 80 MB at 1 GB/s, of which the first millisecond is a burst.
         assert!((78..80).contains(&now.since(Instant::ZERO).as_millis()), "{now:?}");

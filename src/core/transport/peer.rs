@@ -18,6 +18,7 @@ use crate::transport::rtt::Rtt;
 use crate::transport::seal::Party;
 use crate::transport::stats::PeerStats;
 use crate::transport::wire::{self, Datagram, Frame, Header};
+use crate::transport::yielding::Yielding;
 use crate::transport::{LocalEnd, TransportEvent};
 use std::cell::Cell;
 use std::net::SocketAddr;
@@ -41,6 +42,8 @@ pub(super) struct Peer {
     pub moved_from: Option<SocketAddr>,
     /// The key that the peer has shown, once it is known.
     pub party: Option<Party>,
+    /// True if the peer has been a member of this node's cluster.
+    pub is_member: bool,
     /// The peer's incarnation, once it is known.
     pub remote_epoch: Option<u64>,
     pub outbox: Outbox,
@@ -51,7 +54,10 @@ pub(super) struct Peer {
     window_packet: u64,
     rtt: Rtt,
     pub congestion: Congestion,
+    pub yielding: Option<Yielding>,
     mtu: Mtu,
+    /// The length of a full datagram in the present batch.
+    datagram_bytes: usize,
     pacer: Pacer,
     pings: Pings,
     pub challenge: Option<Challenge>,
@@ -84,23 +90,23 @@ impl Peer {
         let (first_id, first_packet_number) = first;
         let mtu = Mtu::new(address, shared.config.datagram_bytes);
         let congestion = Congestion::new(&shared.config);
+        let datagram_bytes = mtu.bytes().min(congestion.datagram_bytes());
         Self {
             address,
             moved_from: None,
             party: None,
+            is_member: false,
             remote_epoch: None,
-            outbox: Outbox::new(
-                first_id,
-                mtu.bytes().min(congestion.datagram_bytes()),
-                &shared.config,
-            ),
+            outbox: Outbox::new(first_id, datagram_bytes, &shared.config),
             in_flight: PacketsInFlight::new(first_packet_number),
             inbox: Inbox::default(),
             standing: Standing::New,
             window_packet: 0,
             rtt: Rtt::new(Duration::from_micros(shared.config.initial_rtt_us)),
             congestion,
+            yielding: None,
             mtu,
+            datagram_bytes,
             pacer: Pacer::default(),
             pings: Pings::default(),
             challenge: None,
@@ -174,7 +180,7 @@ impl Peer {
         shared.push_event(TransportEvent::PeerRestarted { peer: self.address });
         self.in_flight.clear();
         self.inbox.clear(&mut shared.held_bytes);
-        self.congestion.restart(&shared.config);
+        self.congestion = Congestion::new(&shared.config);
         self.window_packet = 0;
         self.mtu.look_again();
         (self.carry, self.copy) = (None, None);
@@ -221,6 +227,16 @@ impl Peer {
     /// messages.
     pub fn is_urgent(&self, now: Instant) -> bool {
         self.probes > 0 || self.outbox.has_small() || self.inbox.is_ack_due(now)
+    }
+
+    /// The next long message, if it yields.
+    fn next_yielding(&self) -> Option<Yielding> {
+        self.yielding.filter(|yielding| self.outbox.next_large() == Some(yielding.id))
+    }
+
+    /// The window of that message, unless a short one is sent before.
+    pub fn yielding_window(&self) -> Option<usize> {
+        self.next_yielding().filter(|_| !self.outbox.has_small()).map(|next| next.window_bytes)
     }
 
     /// When [`Self::handle_timeout`] is due.
@@ -385,7 +401,7 @@ impl Peer {
                 let (from, party) = (self.address, self.party.unwrap_or(Party::Client));
                 shared.push_event(TransportEvent::Message { from, party, bytes });
             }
-            Taken::Partly => self.last_part = now,
+            Taken::Partly => (self.last_part, shared.last_part) = (now, now),
             Taken::Duplicate => shared.stats.duplicate_frames += 1,
             Taken::Invalid => shared.stats.invalid_frames += 1,
             Taken::Refused => return None,
@@ -434,12 +450,22 @@ impl Peer {
         }
     }
 
-    /// The peer's silence while messages wait for it, beyond what the path explains.
-    pub fn silence(&self, now: Instant) -> Duration {
-        let usual = self.rtt.measured().unwrap_or_default() + self.lag(now) * 2;
+    /// The time that the latest round trip has spent in queues.
+    pub fn latest_queue(&self) -> Duration {
+        self.rtt.latest.saturating_sub(self.congestion.queueing.least_rtt())
+    }
+
+    /// The peer's silence while messages wait for it, beyond what the path or a `queue` explains.
+    pub fn silence(&self, now: Instant, queue: Duration) -> Duration {
+        let usual = self.rtt.measured().unwrap_or_default() + self.lag(now).max(queue) * 2;
+        self.owed_for(now).saturating_sub(usual)
+    }
+
+    /// The time for which the peer has sent nothing although messages wait for it.
+    pub fn owed_for(&self, now: Instant) -> Duration {
         let since =
             if self.outbox.is_empty() { now } else { self.last_progress.max(self.last_heard) };
-        now.since(since + usual)
+        now.since(since)
     }
 
     fn on_probe_timeout(&mut self, now: Instant, shared: &mut LocalEnd) {

@@ -83,9 +83,25 @@ impl Transport {
         Some(self.peer(peer)?.congestion.queueing.base_rtt()).filter(|time| *time < Duration::MAX)
     }
 
-    /// The time for which `peer` has owed an acknowledgement, and sent nothing at all.
+    /// The time for which `peer` has owed an acknowledgement, and sent nothing at all, beyond what its
+    /// path explains. So does a new queue on this side's own link, which delays the other members too:
+    /// all of them are silent, or those that have answered since took long.
     pub(crate) fn silence(&self, now: Instant, peer: SocketAddr) -> Duration {
-        self.peer(peer).map_or(Duration::ZERO, |peer| peer.silence(now))
+        let Some(peer) = self.peer(peer) else { return Duration::ZERO };
+        let members = self.members.iter().filter_map(|at| self.peers[*at].as_deref());
+        let others = members.filter(|other| other.address != peer.address);
+        let of_all = others.clone().map(|other| other.owed_for(now)).min();
+        let since_then = others.filter(|other| other.last_progress > peer.last_progress);
+        let queue = since_then.map(Peer::latest_queue).max().max(of_all);
+        peer.silence(now, queue.unwrap_or_default())
+    }
+
+    /// The time for which all members have been silent although some owe an answer, if parts of long
+    /// messages have come `lately`. Their answers then probably wait behind those.
+    pub(crate) fn crowded_out_for(&self, now: Instant, lately: Duration) -> Duration {
+        let members = self.members.iter().filter_map(|at| self.peers[*at].as_deref());
+        let silence = members.map(|member| member.owed_for(now)).min().unwrap_or_default();
+        if now.since(self.shared.last_part) <= lately { silence } else { Duration::ZERO }
     }
 
     /// True if long messages to `to` are under way, and it has acknowledged something within `lately`.

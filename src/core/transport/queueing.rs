@@ -25,8 +25,12 @@ pub(super) struct Queueing {
     drain: Option<(Instant, Duration)>,
     /// True if the last drain found a real queue, so that the next one can wait longer.
     has_drained: bool,
+    /// True if a queue delayed every packet of the last period.
+    pub has_stood: bool,
     /// The longest recent queue that stood for two rounds, and the time from which it fades.
     lag: (Duration, Instant),
+    /// The queue that the latest packet has met, and the time until which that counts.
+    latest: (Duration, Instant),
 }
 
 /// The round trips that were measured in the present round.
@@ -60,16 +64,27 @@ impl Queueing {
             standing: Duration::ZERO,
             mean: Duration::ZERO,
             has_drained: false,
+            has_stood: false,
             period: Period { number: 0, min_rtt: Duration::ZERO },
             drain: None,
             lag: (Duration::ZERO, Instant::ZERO),
+            latest: (Duration::ZERO, Instant::ZERO),
         }
     }
 
-    /// Adds the round trip of a packet. Returns true if it ends a round.
-    pub fn sample(&mut self, now: Instant, sent_at: Instant, rtt: Duration) -> bool {
+    /// Adds the round trip of a packet. Returns true if it ends a round. A drain lasts `longer` than
+    /// these round trips suggest.
+    pub fn sample(
+        &mut self,
+        now: Instant,
+        sent_at: Instant,
+        rtt: Duration,
+        longer: Duration,
+    ) -> bool {
         (self.base, self.least) = (self.base.min(rtt), self.least.min(rtt));
-        self.follow_path(now, sent_at, rtt);
+        self.follow_path(now, sent_at, rtt, longer);
+        let queue = rtt - self.least;
+        self.latest = (queue, now + queue * 2);
         self.round.min_rtt = self.round.min_rtt.min(rtt);
         self.round.rtt_sum += rtt;
         self.round.rtt_count += 1;
@@ -77,8 +92,8 @@ impl Queueing {
             return false;
         }
         let lag = self.standing.min(self.round.min_rtt).saturating_sub(self.least);
-        if lag >= self.lag(now) * 3 / 4 {
-            self.lag = (lag.max(self.lag(now)), now + MEMORY);
+        if lag >= self.lasting_lag(now) * 3 / 4 {
+            self.lag = (lag.max(self.lasting_lag(now)), now + MEMORY);
         }
         self.standing = self.round.min_rtt;
         self.mean = self.round.rtt_sum / self.round.rtt_count;
@@ -94,6 +109,11 @@ impl Queueing {
     /// The round trip without queues.
     pub const fn base_rtt(&self) -> Duration {
         self.base
+    }
+
+    /// The shortest round trip ever.
+    pub const fn least_rtt(&self) -> Duration {
+        self.least
     }
 
     /// The shortest round trip of the last round.
@@ -115,11 +135,18 @@ impl Queueing {
         self.drain.is_some_and(|(until, _)| now < until)
     }
 
+    /// The queue that time-outs allow for. A new one takes two rounds to count as lasting, which is
+    /// too long after a drop in bandwidth. So the latest packet counts too, briefly and by half.
+    pub fn lag(&self, now: Instant) -> Duration {
+        let (queue, until) = self.latest;
+        self.lasting_lag(now).max(if now < until { queue / 2 } else { Duration::ZERO })
+    }
+
     /// The longest queue that stood in the last seconds. A single stall of a process does not count.
     ///
     /// It then halves every second. Time-outs follow it, so a sudden end would leave them too short
     /// for a smaller queue that still stands, or for a heartbeat that was planned before.
-    pub fn lag(&self, now: Instant) -> Duration {
+    fn lasting_lag(&self, now: Instant) -> Duration {
         let (longest, until) = self.lag;
         if now < until {
             return longest;
@@ -133,7 +160,7 @@ impl Queueing {
     /// The time for which an acknowledgement may wait for others, because the link is so slow that
     /// they would take a noticeable part of it.
     pub fn ack_delay(&self, now: Instant) -> Duration {
-        let lag = self.lag(now);
+        let lag = self.lasting_lag(now);
         if lag > SLOW { lag.min(SLOW * 3) } else { Duration::ZERO }
     }
 
@@ -141,7 +168,7 @@ impl Queueing {
         self.delay_in(rtt) > NOISE.max(self.base / 4)
     }
 
-    fn follow_path(&mut self, now: Instant, sent_at: Instant, rtt: Duration) {
+    fn follow_path(&mut self, now: Instant, sent_at: Instant, rtt: Duration, longer: Duration) {
         self.period.min_rtt = self.period.min_rtt.min(rtt);
         let (number, shortest) = (now.as_nanos() / PERIOD_NANOS, self.period.min_rtt);
         if let Some((_, before)) = self.drain.take_if(|(until, _)| sent_at >= *until) {
@@ -151,10 +178,12 @@ impl Queueing {
             }
         }
         if number != self.period.number && self.drain.is_none() {
-            let until =
-                Instant::from_nanos(number * PERIOD_NANOS) + shortest.max(self.standing) * 2;
+            let until = Instant::from_nanos(number * PERIOD_NANOS)
+                + shortest.max(self.standing) * 2
+                + longer;
             self.has_drained &= !number.is_multiple_of(RESTING_PERIODS);
-            let is_due = self.shows_queue(shortest) && !self.has_drained;
+            self.has_stood = self.shows_queue(shortest);
+            let is_due = self.has_stood && !self.has_drained;
             self.drain = is_due.then(|| (until, self.delay_in(shortest)));
             self.period = Period { number, min_rtt: rtt };
         }
@@ -181,7 +210,7 @@ mod tests {
             let each = millis.iter().cycle().take(count).map(|millis| {
                 let (sent_at, rtt) = (now, Duration::from_millis(*millis));
                 now = now + rtt;
-                path.sample(now, sent_at, rtt);
+                path.sample(now, sent_at, rtt, Duration::ZERO);
                 path.lag(now)
             });
             each.min().unwrap()

@@ -2,6 +2,7 @@
 //! and timers.
 
 use super::Transport;
+use super::congestion::Congestion;
 use super::peer::Peer;
 use super::seal::Party;
 use super::wire::{Header, Purpose};
@@ -35,7 +36,7 @@ impl Transport {
         self.members = self.member_places().collect();
         for at in &self.members {
             if let Some(peer) = &mut self.peers[*at] {
-                peer.congestion.is_between_members = true;
+                peer.is_member = true;
             }
         }
     }
@@ -71,6 +72,14 @@ impl Transport {
                 urgent.and_then(|at| self.ready.iter().position(|ready| *ready == at))
             };
             if let Some(rank) = rank {
+                return self.ready.remove(rank);
+            }
+        }
+        if self.has_yielding {
+            let goes_first = |at: &usize| {
+                self.peers[*at].as_ref().is_some_and(|peer| peer.yielding_window().is_none())
+            };
+            if let Some(rank) = self.ready.iter().position(goes_first) {
                 return self.ready.remove(rank);
             }
         }
@@ -122,7 +131,7 @@ impl Transport {
         self.peers
             .iter_mut()
             .flatten()
-            .for_each(|peer| peer.congestion.restart(&self.shared.config));
+            .for_each(|peer| peer.congestion = Congestion::new(&self.shared.config));
     }
 
     /// Lets no acknowledgement wait any longer for data to carry it.

@@ -5,6 +5,7 @@
 //! frame:  kind u8, then
 //!   1 whole     id u64 | length u16 | bytes          2 fragment  id u64 | total u32 | offset u32 | length u16 | bytes
 //!   3 ack       range count u8 | delay_us u32 | window_bytes u32 | largest u64 | first length u32 | (gap u16, length u16)*
+//!   7 timed ack arrived_us u32 | the fields of an ack
 //!   4 floor     id u64      5 reset  id u64      6 ping      0 padding: the rest of the datagram is zeros
 //! ```
 //! Control datagrams (marked by a flag) have no frames but a nonce u64. They are hello, challenge,
@@ -13,6 +14,7 @@
 //! cluster fail it. The epochs bind a datagram to one pair of incarnations. Invariant: [`parse`]
 //! returns only complete, well-formed frames, and allocates nothing.
 
+use crate::transport::one_way::Timestamp;
 use crate::transport::ranges::RangeSet;
 use std::time::Duration;
 
@@ -25,10 +27,13 @@ pub(super) const FRAGMENT_OVERHEAD_BYTES: usize = 19;
 /// Bytes of a floor or reset frame.
 pub(super) const ID_FRAME_BYTES: usize = 9;
 pub(super) const PING_BYTES: usize = 1;
-/// Bytes of an ack frame with a single range.
-pub(super) const ACK_BASE_BYTES: usize = 22;
+/// Bytes of a timed ack frame with a single range.
+pub(super) const ACK_BASE_BYTES: usize = 26;
 /// Bytes of each further range of an ack frame.
 pub(super) const ACK_RANGE_BYTES: usize = 4;
+/// Packet numbers begin here, which asks for timed acks. Those of version 0.1.2 begin at 0, and it
+/// takes a datagram with a timed ack for garbage.
+pub(super) const FIRST_PACKET_NUMBER: u64 = 1 << 61;
 
 const MAGIC: u16 = 0xD15C;
 const VERSION: u8 = 1;
@@ -39,6 +44,7 @@ const ACK: u8 = 3;
 const FLOOR: u8 = 4;
 const RESET: u8 = 5;
 const PING: u8 = 6;
+const TIMED_ACK: u8 = 7;
 
 /// The purpose of a datagram.
 #[derive(Clone, Copy, Debug, PartialEq, Eq)]
@@ -103,6 +109,8 @@ impl Frame<'_> {
 /// An acknowledgement of received packets.
 #[derive(Clone, Copy, Debug, PartialEq, Eq)]
 pub(super) struct AckFrame<'a> {
+    /// When the largest packet arrived, by the receiver's clock.
+    pub arrived_at: Option<Timestamp>,
     pub delay: Duration,
     /// Bytes of incomplete messages that the receiver accepts from this peer. 0 pauses long
     /// messages.
@@ -280,13 +288,18 @@ pub(super) fn put_reset(out: &mut Vec<u8>, id: u64) {
 pub(super) fn put_ack(
     out: &mut Vec<u8>,
     (received, from): (&RangeSet, u64),
-    delay: Duration,
+    (arrived_at, delay): (Timestamp, Duration),
     window_bytes: u32,
     max_ranges: usize,
 ) -> bool {
     let mut ranges = received.descending();
     let Some((first_start, first_end)) = ranges.next() else { return true };
-    out.push(ACK);
+    if first_end > FIRST_PACKET_NUMBER {
+        out.push(TIMED_ACK);
+        out.extend_from_slice(&arrived_at.0.to_le_bytes());
+    } else {
+        out.push(ACK);
+    }
     let count_at = out.len();
     out.push(1);
     out.extend_from_slice(&u32::try_from(delay.as_micros()).unwrap_or(u32::MAX).to_le_bytes());
@@ -353,7 +366,12 @@ fn next_frame<'a>(rest: &mut &'a [u8]) -> Result<Option<Frame<'a>>, Garbage> {
             }
             (Frame::Fragment { id, total, offset, bytes }, 18 + length)
         }
-        ACK => next_ack(body)?,
+        ACK => next_ack(body, None)?,
+        TIMED_ACK => {
+            let arrived_at = Timestamp(read_u32(body, 0)?);
+            let (frame, used) = next_ack(&body[4..], Some(arrived_at))?;
+            (frame, 4 + used)
+        }
         FLOOR => (Frame::Floor { id: read_id(body)? }, 8),
         RESET => (Frame::Reset { id: read_id(body)? }, 8),
         PING => (Frame::Ping, 0),
@@ -363,7 +381,7 @@ fn next_frame<'a>(rest: &mut &'a [u8]) -> Result<Option<Frame<'a>>, Garbage> {
     Ok(Some(frame))
 }
 
-fn next_ack(body: &[u8]) -> Result<(Frame<'_>, usize), Garbage> {
+fn next_ack(body: &[u8], arrived_at: Option<Timestamp>) -> Result<(Frame<'_>, usize), Garbage> {
     let count = usize::from(*body.first().ok_or(Garbage)?);
     let delay = Duration::from_micros(u64::from(read_u32(body, 1)?));
     let window_bytes = read_u32(body, 5)?;
@@ -374,7 +392,8 @@ fn next_ack(body: &[u8]) -> Result<(Frame<'_>, usize), Garbage> {
     if largest > u64::MAX >> 2 || first_length == 0 || u64::from(first_length) > largest + 1 {
         return Err(Garbage);
     }
-    Ok((Frame::Ack(AckFrame { delay, window_bytes, largest, first_length, further }), used))
+    let ack = AckFrame { arrived_at, delay, window_bytes, largest, first_length, further };
+    Ok((Frame::Ack(ack), used))
 }
 
 fn read_id(bytes: &[u8]) -> Result<u64, Garbage> {
@@ -403,6 +422,18 @@ mod tests {
     use super::*;
     use crate::rng::Rng;
 
+    #[test]
+    fn only_a_peer_that_asks_for_them_gets_timed_acks() {
+        for (number, arrived_at) in [(5, None), (FIRST_PACKET_NUMBER, Some(Timestamp(9)))] {
+            let (mut received, mut out) = (RangeSet::default(), Vec::new());
+            received.insert(number, number + 1);
+            put_ack(&mut out, (&received, 0), (Timestamp(9), Duration::ZERO), 1, 1);
+            assert_eq!(out[0], if arrived_at.is_some() { TIMED_ACK } else { ACK });
+            let Ok(Some(Frame::Ack(ack))) = next_frame(&mut &out[..]) else { panic!("no ack") };
+            assert_eq!((ack.arrived_at, ack.largest), (arrived_at, number));
+        }
+    }
+
     fn sample() -> Vec<u8> {
         let header =
             Header { purpose: Purpose::Data, sender_epoch: 7, receiver_epoch: 9, packet_number: 3 };
@@ -412,7 +443,7 @@ mod tests {
         received.insert(9, 12);
         let mut out = Vec::new();
         put_header(&mut out, &header);
-        put_ack(&mut out, (&received, 0), Duration::from_micros(5), 77, 64);
+        put_ack(&mut out, (&received, 0), (Timestamp(9), Duration::from_micros(5)), 77, 64);
         put_floor(&mut out, 2);
         put_whole_head(&mut out, 5, 3);
         out.extend_from_slice(b"abc");

@@ -68,6 +68,7 @@ const EXAMPLES: &[(&str, &str, &str)] = &[
     ("round_trips", "'a/b=2'", SITES),
     ("max_window_bytes", "3000", "value_bytes = 30000\ndelay_ms = 1"),
     ("max_in_flight_bytes", "1", ""),
+    ("quorum_first", "false", "code = '2+3'\nvalue_bytes = 30000\nrate_mbit = 100\nclients = 1"),
     ("node_disk_delays_ms", "[0, 0, 0, 0, 1]", ""),
     ("disk_tail_percent", "50", "disk_tail_percent = 10\ndisk_tail_ms = 1"),
     ("disk_tail_ms", "2", "disk_tail_percent = 10\ndisk_tail_ms = 1"),

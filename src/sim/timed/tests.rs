@@ -1,5 +1,6 @@
 //! What must follow from the costs alone, without a real machine to compare with.
 
+mod bounds;
 mod direct;
 mod load;
 mod overload;

@@ -357,7 +357,7 @@ struct Wire {
     sent: Vec<Transmit>,
 }
 
-impl Network for Wire {
+impl<D> Network<D> for Wire {
     fn now(&self) -> Instant {
         self.now
     }

@@ -1,4 +1,6 @@
-//! `craft`: one shard per node, full copies when too few nodes are alive for that.
+//! `craft`: one shard per node. When too few nodes are alive for that, F + 1 of them get full copies.
+//!
+//! Source: Wang et al., CRaft (FAST 2020), with p = 0 as in its experiments.
 
 use super::{Pick, PolicyInput, least_c};
 

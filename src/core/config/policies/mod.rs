@@ -30,7 +30,7 @@ use std::sync::OnceLock;
 const BUILT_IN: &[Definition] = &[
     Definition::new("replicate", Policy::Replicate, replicate::pick),
     Definition::new("rs-paxos", Policy::RsPaxos, rs_paxos::pick),
-    Definition::new("craft", Policy::Craft, craft::pick),
+    Definition { copies_to_quorum: true, ..Definition::new("craft", Policy::Craft, craft::pick) },
     Definition::new("crossword", Policy::Crossword, crossword::pick),
     Definition::new("hybrid", Policy::Hybrid, hybrid::pick),
     Definition::new("flexraft", Policy::Craft, flexraft::pick),
@@ -48,6 +48,8 @@ pub struct Definition {
     pick: fn(&PolicyInput<'_>, usize) -> Pick,
     /// Its values take the route of `paxos/spreading/chain.rs`.
     is_relayed: bool,
+    /// Only a quorum gets its full copies, and the other members get one shard each.
+    copies_to_quorum: bool,
 }
 
 /// Any policy that this program has. It is parsed from its name, and stored as that.
@@ -92,7 +94,7 @@ impl Definition {
         family: Policy,
         pick: fn(&PolicyInput<'_>, usize) -> Pick,
     ) -> Self {
-        Self { name, family, pick, is_relayed: false }
+        Self { name, family, pick, is_relayed: false, copies_to_quorum: false }
     }
 }
 
@@ -139,6 +141,12 @@ impl NamedPolicy {
     #[must_use]
     pub const fn is_relayed(self) -> bool {
         self.definition.is_relayed
+    }
+
+    /// True if only a quorum gets its full copies, and the other members get one shard each.
+    #[must_use]
+    pub const fn copies_to_quorum(self) -> bool {
+        self.definition.copies_to_quorum
     }
 
     /// True if this program has added it to the built-in policies.

@@ -159,12 +159,25 @@ impl Paxos {
         }
     }
 
+    /// True if the leader's heartbeats probably wait behind a value that is still arriving. That
+    /// happens when a queue builds up faster than it can be measured.
+    fn is_receiving_from_leader(&self, now: Instant) -> bool {
+        let is_recent = |heard: Instant| now.since(heard) < self.settings.timeouts.grace_max;
+        let senders = self.health.links.active_senders;
+        self.elections.leader_heard.is_some_and(is_recent)
+            && self.leader.is_some_and(|ballot| senders.contains(ballot.owner().0))
+    }
+
     pub(super) fn tick_election(&mut self, now: Instant) {
         if now < self.election_timeout() || matches!(self.role, Role::Leader(_)) {
             return;
         }
         if self.is_electing() {
             return self.reset_election(now);
+        }
+        if self.is_receiving_from_leader(now) {
+            self.elections.at = self.elections.at + self.settings.timeouts.election_postponed;
+            return;
         }
         self.leader = None;
         self.note_vain_campaign();

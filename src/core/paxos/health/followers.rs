@@ -224,6 +224,7 @@ impl Followers {
 
     /// Notes that `node` has acknowledged `slot`.
     pub(in crate::paxos) fn note_arrived(&mut self, now: Instant, slot: Slot, node: u8) {
+        self.lateness.stalled.remove(node);
         if let Some(follower) = self.all.get_mut(&node)
             && let Some(weight) = follower.deliveries.note_arrived(slot)
         {

@@ -17,6 +17,8 @@ pub(crate) struct Links {
     pub is_congested: bool,
     /// The nodes that a long message is reaching piece by piece.
     pub receivers: NodeSet,
+    /// The nodes from which a part of a long message has come within an election timeout.
+    pub active_senders: NodeSet,
     /// The nodes from which fetched shards are coming in, and those from which a part of a snapshot is.
     pub answerers: NodeSet,
     pub index_senders: NodeSet,
@@ -53,6 +55,13 @@ impl Links {
         nearer.windows(2).filter(|pair| pair[1].0 - pair[0].0 >= FAR).count()
     }
 
+    /// The nearest `count` of `nodes`. Among those of one site, the ids from `first_id` on come first.
+    pub(in crate::paxos) fn nearest(&self, nodes: NodeSet, count: u32, first_id: u8) -> NodeSet {
+        let mut nodes = Vec::from_iter(nodes.iter());
+        nodes.sort_by_key(|node| (self.distance_class(*node), node.wrapping_sub(first_id)));
+        nodes.into_iter().take(count as usize).collect()
+    }
+
     /// The round trip to the farthest member.
     pub(crate) fn longest_round_trip(&self) -> Duration {
         self.round_trips.last().map(|(time, _)| *time).unwrap_or_default()
@@ -87,7 +96,12 @@ impl Links {
 
     /// The time by which silence may exceed the election timeout. It is zero on fast links.
     pub(in crate::paxos) fn grace(&self, timeouts: &Timeouts) -> Duration {
-        (self.lag * LAGS_PER_ELECTION).saturating_sub(timeouts.election).min(timeouts.grace_max)
+        grace_for(self.lag, timeouts)
+    }
+
+    /// The same for the queues that most paths meet. One slow member does not earn it.
+    pub(in crate::paxos) fn common_grace(&self, timeouts: &Timeouts) -> Duration {
+        grace_for(self.common_lag, timeouts)
     }
 
     /// The time for which the shards of a chosen value may still be on their way to a member. Then the
@@ -109,6 +123,10 @@ impl Links {
             timing.heartbeat()
         }
     }
+}
+
+fn grace_for(lag: Duration, timeouts: &Timeouts) -> Duration {
+    (lag * LAGS_PER_ELECTION).saturating_sub(timeouts.election).min(timeouts.grace_max)
 }
 
 /// Silence means a failure only if it is so many times as long as the queues.

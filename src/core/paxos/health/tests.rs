@@ -83,7 +83,7 @@ fn a_silent_follower_is_late_once_a_quorum_has_the_value_and_a_false_alarm_doubl
     let mut late_after = |acked: u8, silence_ms: u64| {
         leader(&mut paxos).in_flight.acknowledge(Slot(1), acked, ShardSet::one(acked));
         followers.note_silence(4, Duration::from_millis(silence_ms));
-        let late = followers.find_late(at(0), paxos.view(), false);
+        let late = followers.find_late(at(0), paxos.view(), &paxos.spreading.replicator);
         followers.hear(at(0), 4);
         late.contains(4)
     };

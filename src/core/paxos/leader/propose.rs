@@ -90,7 +90,8 @@ impl Paxos {
     /// True if a value of `payload_bytes` may be proposed now.
     pub fn can_propose(&self, payload_bytes: usize) -> bool {
         self.can_order(payload_bytes)
-            && (payload_bytes == 0 || self.spreading.replicator.is_window_open(self.view()))
+            && (payload_bytes == 0
+                || self.spreading.replicator.is_window_open(self.view(), &self.health))
     }
 
     /// The same for a value that needs no room on this node's link, because it is dispersed.

@@ -162,6 +162,7 @@ impl Chain {
         now: Instant,
         peers: &BTreeMap<u8, Relay<'_>>,
         timeouts: &Timeouts,
+        grace: Duration,
     ) -> NodeSet {
         for (node, (since, lasts)) in &self.bypasses {
             if peers.get(node).is_none_or(|peer| peer.follower.heard > *since + *lasts) {
@@ -170,7 +171,7 @@ impl Chain {
         }
         self.behind =
             peers.iter().filter(|(_, peer)| peer.is_catching_up).map(|(node, _)| *node).collect();
-        let late = self.late_followers(now, peers, timeouts);
+        let late = self.late_followers(now, peers, timeouts, grace);
         for node in late.without(self.bypassed).iter() {
             let last =
                 self.bypasses.get(&node).filter(|(at, lasted)| now < *at + *lasted * BYPASS_MEMORY);
@@ -193,8 +194,9 @@ impl Chain {
         now: Instant,
         peers: &BTreeMap<u8, Relay<'_>>,
         timeouts: &Timeouts,
+        grace: Duration,
     ) -> NodeSet {
-        let slack = timeouts.relay_slack;
+        let slack = timeouts.relay_slack + grace;
         let confirmed = peers.values().map(|peer| peer.answers.confirmed).max().unwrap_or(0);
         let (mut late, mut fetched) = (NodeSet::EMPTY, Vec::new());
         for (slot, value) in &mut self.passing {

@@ -5,12 +5,13 @@
 //!
 //! Invariant: the kept values are within their bounds, or there is only one.
 
+use super::precedence::{LONG_VALUE_BYTES, Subject};
 use super::{Action, Bounds, Context, Spreading, take_request};
 use crate::config::policies::delay_model::DelayModel;
 use crate::config::policies::{Pick, PolicyInput};
 use crate::config::{AdmissionWindow, Permit};
 use crate::paxos::ShardedValue;
-use crate::paxos::assignment::{due, grown, relieved};
+use crate::paxos::assignment::{due, grown};
 use crate::paxos::coders::Coders;
 use crate::paxos::leader::proposal::ShardsByNode;
 use crate::paxos::message::{Advice, DispersalId, DispersalMessage, RequestId};
@@ -210,7 +211,7 @@ impl Spreading {
     pub(in crate::paxos) fn bytes_admitted_soon(&self, view: View<'_>) -> usize {
         let is_leader = view.leading().is_some();
         let window = if is_leader { &self.replicator.window } else { &self.entered.window };
-        window.bytes_in(view.timeouts.waiting_queue)
+        window.bytes_in(view.timeouts.waiting_queue).max(window.bytes())
     }
 
     /// Forgets the puts of an applied request, and lets the limit learn from them.
@@ -289,7 +290,20 @@ impl Spreading {
                 .filter(|node| context.health.reports.is_catching_up(*node))
                 .collect();
         }
-        let relieved = relieved(&input, busy, code, put.c);
+        let relieved = context.relieved(&input, busy, code, put.c);
+        let is_alone = put.bytes() >= LONG_VALUE_BYTES && input.in_flight_bytes < 2 * put.bytes();
+        if is_alone && put.sent.nodes().is_empty() {
+            let needed = input.quorums.acks_needed(code.k().into(), put.c.into());
+            let (subject, candidates) =
+                (Subject::Dispersal(id.request), input.alive.without(relieved));
+            self.precedence.begin(
+                &context.health.links,
+                subject,
+                context.senders(),
+                candidates,
+                needed,
+            );
+        }
         let mut own = None;
         for to in reached.intersection(advice.able).iter() {
             let Some(home) = view.acceptor.epochs.current.place(to) else { continue };

@@ -18,6 +18,7 @@ mod chain;
 pub(super) mod confirmers;
 mod entry;
 mod offers;
+mod precedence;
 mod recall;
 mod replicator;
 mod sending;
@@ -28,18 +29,21 @@ pub(super) use buffer::Buffer;
 pub(crate) use chain::{Hop, Route};
 pub(crate) use entry::{Ended, Ending, Put};
 pub(crate) use offers::Offered;
+pub(crate) use precedence::Subject;
 pub(super) use replicator::Replicator;
 pub(super) use sending::{Plan, Resend};
 
 use super::acceptor::dispersed::Announced;
+use super::assignment::relieved;
 use super::coders::{Coders, Rebuilt};
 use super::health::Health;
 use super::leader::proposal::Proposed;
 use super::message::{DispersalId, DispersalMessage, RequestId};
 use super::view::View;
+use crate::config::policies::PolicyInput;
 use crate::config::{InFlightLimit, Settings};
 use crate::time::{Duration, Instant};
-use crate::types::{ShardSet, Slot, ValueId};
+use crate::types::{Code, NodeSet, ShardSet, Slot, ValueId};
 use std::collections::{BTreeMap, VecDeque};
 
 /// This node's part in the spreading of all values.
@@ -52,6 +56,7 @@ pub(crate) struct Spreading {
     /// The upper limit of the bytes that all entry nodes may take, by what this one has seen.
     entered_limit: InFlightLimit,
     outgoing: VecDeque<Outgoing>,
+    precedence: precedence::Precedence,
     /// The number of values that this node has recalled as the leader.
     recalled_count: u64,
 }
@@ -113,6 +118,31 @@ impl Context<'_> {
         self.health.links.grace(self.view.timeouts)
     }
 
+    /// The members that get only their home shard of a value of which the others get `c`, because
+    /// those can choose it: the `busy` ones (rule 29), and all beyond a quorum if the policy says so.
+    /// The sender and the leader belong to that quorum.
+    fn relieved(self, input: &PolicyInput<'_>, busy: NodeSet, code: Code, c: u8) -> NodeSet {
+        let busy = relieved(input, busy, code, c);
+        let needed = input.quorums.acks_needed(code.k().into(), c.into());
+        let free = input.alive.without(busy);
+        if c == 1 || !self.view.policy().copies_to_quorum() || free.count() < needed {
+            return busy;
+        }
+        let (links, senders) = (&self.health.links, self.senders().intersection(free));
+        let count = needed.saturating_sub(senders.count());
+        NodeSet::ALL.without(senders).without(links.nearest(
+            free.without(senders),
+            count,
+            self.view.own,
+        ))
+    }
+
+    /// This node, and the leader that it follows.
+    fn senders(self) -> NodeSet {
+        let leader = self.view.followed().map(|ballot| ballot.owner().0);
+        leader.into_iter().chain([self.view.own]).collect()
+    }
+
     /// The time for which an entry node waits for a put whose shards are delivered.
     fn max_wait(self) -> Duration {
         self.view.timeouts.dispersal + self.grace()
@@ -132,6 +162,7 @@ impl Spreading {
             entered: entry::Entered::new(settings.window()),
             entered_limit: settings.entered.clone(),
             outgoing: VecDeque::new(),
+            precedence: precedence::Precedence::default(),
             recalled_count: 0,
         }
     }

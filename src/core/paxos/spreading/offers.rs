@@ -233,5 +233,5 @@ impl Spreading {
 
 /// The nodes that new values are sent to and that are not late, with the newcomer.
 fn counted_on(followers: &Followers) -> NodeSet {
-    followers.able().without(followers.lateness.late)
+    followers.able().without(followers.lateness.late())
 }

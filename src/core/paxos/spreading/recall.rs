@@ -118,7 +118,9 @@ impl Spreading {
         } else {
             (leader.seats().without(NodeSet::one(view.own)), timeouts.recall_from_members)
         };
-        let question = Question { awaited, until: now + wait + context.grace() };
+        // The answers wait behind long values.
+        let until = now + wait + context.grace() + context.health.followers.skew;
+        let question = Question { awaited, until };
         dispersed.stage =
             if is_all { Stage::FromEntry(question) } else { Stage::FromMembers(question) };
         for to in awaited.iter() {
@@ -180,7 +182,7 @@ impl Spreading {
         let (mut stuck, followers) = (Vec::new(), &context.health.followers);
         let Some(leader) = context.view.leading() else { return stuck };
         let least = context.view.timeouts.lateness(leader.rules().policy, true);
-        let timeout = followers.lateness.timeout(now, least);
+        let timeout = followers.lateness.timeout(now, least) + followers.skew / 4;
         let silent_for =
             |span: Duration| followers.select(|one| !one.is_able() || one.silence >= span);
         // A campaign costs more than a recall, and so waits for a longer silence.

@@ -117,7 +117,7 @@ impl Replicator {
         PolicyInput {
             epoch: leader.rules(),
             quorums: leader.rules().quorums(),
-            alive: able.without(followers.lateness.late),
+            alive: able.without(followers.lateness.late()),
             in_flight_bytes: leader.in_flight.bytes(),
             delays: if is_at_capacity { DelayModel::NONE } else { &self.delays },
         }
@@ -140,10 +140,30 @@ impl Replicator {
     }
 
     /// True if the leader's link has room for another value (rule 31).
-    pub(in crate::paxos) fn is_window_open(&self, view: View<'_>) -> bool {
+    pub(in crate::paxos) fn is_window_open(&self, view: View<'_>, health: &Health) -> bool {
         // A relayed value is in flight until it has passed a quorum, one link after another.
         let hops = if view.policy().is_relayed() { view.epoch().quorums().prepare } else { 1 };
-        self.window.is_open(hops as usize + 1)
+        let depth = hops as usize + 1;
+        self.window.is_open(depth) && !self.is_link_backed_up(view, health, depth)
+    }
+
+    /// True if the values that the average follower has yet to receive keep the link busy long enough.
+    fn is_link_backed_up(&self, view: View<'_>, health: &Health, depth: usize) -> bool {
+        let round_trip = health.links.longest_round_trip();
+        let most_bytes = self.window.bytes_in(view.timeouts.admitted_unsent + round_trip * 3);
+        if self.window.admitted_bytes() < most_bytes {
+            return false;
+        }
+        let (mut able_count, mut count, mut bytes) = (0, 0, 0);
+        for (_, follower) in health.followers.iter().filter(|(_, follower)| follower.is_able()) {
+            able_count += 1;
+            let Some(since) = follower.under_way_since else { continue };
+            let permits = self.open.iter().filter_map(|(_, sending)| sending.permit.as_ref());
+            for permit in permits.filter(|permit| permit.admitted_at() >= since) {
+                (count, bytes) = (count + 1, bytes + permit.bytes());
+            }
+        }
+        count > depth * able_count && bytes >= most_bytes * able_count
     }
 
     /// Enlarges the assignments in flight as far as the nodes alive need it. True if some member now
@@ -168,7 +188,9 @@ impl Replicator {
             }
         }
         let relieved = followers.catching_up().intersection(followers.able());
-        let has_relieved = !relieved.intersection(leader.configuration.ids()).is_empty();
+        let has_relieved = !relieved.intersection(leader.configuration.ids()).is_empty()
+            || context.view.policy().copies_to_quorum()
+                && self.open.iter().any(|(_, sending)| sending.c > 1);
         !larger.is_empty() || !lost.is_empty() && has_relieved
     }
 
@@ -299,7 +321,8 @@ impl Replicator {
             let is_catching_up = health.reports.is_catching_up(node);
             relays.insert(node, Relay { follower, answers, is_catching_up });
         }
-        let cut_off = self.chain.bypass_late(now, &relays, context.view.timeouts);
+        let grace = health.links.common_grace(context.view.timeouts);
+        let cut_off = self.chain.bypass_late(now, &relays, context.view.timeouts, grace);
         if leader.in_flight.bytes() > 0 || self.chain.is_busy() || health.followers.holds_back() {
             self.watch(now, context.view.timeouts);
         }

@@ -1,11 +1,12 @@
 //! Which shards of a proposal each follower is sent, by which route, and when they are sent again.
 
+use super::precedence::{LONG_VALUE_BYTES, Subject};
 use super::recall::Dispersed;
 use super::replicator::Sending;
 use super::{Action, Context, Notice, Outgoing, Replicator, Spreading};
 use crate::config::Limits;
 use crate::mutant::{Mutant, breaks};
-use crate::paxos::assignment::{due, leader_copy, relieved};
+use crate::paxos::assignment::{due, leader_copy};
 use crate::paxos::coders::Coders;
 use crate::paxos::health::deliveries::Delivery;
 use crate::paxos::leader::Leader;
@@ -93,6 +94,21 @@ impl Spreading {
         } else if is_relayed {
             direct = direct.without(self.replicator.relay(now, context, proposal, direct));
         }
+        let payload_bytes = meta.payload_bytes as usize;
+        let is_alone =
+            payload_bytes >= LONG_VALUE_BYTES && leader.in_flight.bytes() < 2 * payload_bytes;
+        if is_alone && dispersed.is_none() && !is_relayed {
+            let input = self.replicator.policy_input(leader, followers);
+            let needed = input.quorums.acks_needed(meta.code.k().into(), c.into());
+            let (links, candidates) = (&context.health.links, input.alive.without(relieved));
+            self.precedence.begin(
+                links,
+                Subject::Proposal(slot),
+                context.senders(),
+                candidates,
+                needed,
+            );
+        }
         for to in direct.iter() {
             self.replicator.queue(to, proposal.with_shards(due_to(to)));
         }
@@ -109,7 +125,6 @@ impl Spreading {
             self.replicator.watch(now, view.timeouts);
         }
         let entry = dispersed.as_ref().map(|dispersed| dispersed.id.entry);
-        let payload_bytes = meta.payload_bytes as usize;
         self.replicator.begin(now, context, proposal, Plan { c, dispersed });
         Some(Started {
             own,
@@ -207,12 +222,11 @@ impl Replicator {
         )
     }
 
-    /// The members that get only their home shard of a value of which the others get `c`. They catch
-    /// up or have just come `back`, and the others can choose the value without them.
+    /// See [`Context::relieved`]. Members are busy if they catch up or have just come `back`.
     fn relieved(&self, context: Context<'_>, back: NodeSet, code: Code, c: u8) -> NodeSet {
         let (Some(leader), 2..) = (context.view.leading(), c) else { return NodeSet::EMPTY };
         let followers = &context.health.followers;
-        relieved(
+        context.relieved(
             &self.policy_input(leader, followers),
             back.union(followers.catching_up()),
             code,

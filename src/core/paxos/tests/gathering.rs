@@ -151,7 +151,8 @@ fn large_values_behind_small_ones_are_served_a_few_at_a_time() {
     all.choose(300, IN_FLIGHT_BYTES / 10);
     all.cluster.start(all.away);
     let mut asked_count = 0;
-    for _ in 0..300 {
+    // Requests that a peer has cut short are repeated twice, since one peer holds only a shard.
+    for _ in 0..500 {
         all.hop();
         let mut bytes = [0; 5];
         for flight in &all.cluster.flights {

@@ -12,6 +12,7 @@ mod sending;
 #[cfg(test)]
 mod tests;
 mod under_way;
+pub(super) mod yielding;
 
 use super::Replica;
 use crate::paxos::{Message, OLD_COPY};

@@ -30,7 +30,11 @@ impl Replica {
         if self.room_bytes == 0 {
             return None;
         }
-        self.transport.poll_transmit_within(now, self.room_bytes)
+        let transmit = self.transport.poll_transmit_within(now, self.room_bytes);
+        if transmit.is_none() && self.end_yielding() {
+            return self.transport.poll_transmit_within(now, self.room_bytes);
+        }
+        transmit
     }
 
     /// Sends a message of Paxos, in pages if it proposes several values.
@@ -128,6 +132,7 @@ impl Replica {
         if let Some(Message::Accept { entries, .. }) = of_paxos {
             self.stages.queued(entries.iter().map(|entry| entry.meta.slot()), address, id);
         }
+        self.yield_if_spare(now, (to, address), id, message);
         Some(id)
     }
 }

@@ -44,6 +44,7 @@ impl Replica {
     pub(in crate::replica) fn tell_links(&mut self, now: Instant) {
         let (mut senders, mut receivers, mut lags) = (NodeSet::EMPTY, NodeSet::EMPTY, Vec::new());
         let (mut answerers, mut index_senders) = (NodeSet::EMPTY, NodeSet::EMPTY);
+        let mut active_senders = NodeSet::EMPTY;
         let (mut round_trips, mut congested) = (Vec::new(), NodeSet::EMPTY);
         for node in self.paxos.contacts().iter() {
             let Some(address) = self.paxos.address(node) else { continue };
@@ -55,6 +56,8 @@ impl Replica {
                 answerers.set(node, is_sending(Envelope::begins_shards));
                 index_senders.set(node, is_sending(Envelope::begins_index_part));
             }
+            active_senders
+                .set(node, self.transport.is_receiving(now, address, self.timeouts().election));
             if self.transport.is_streaming(now, address, lately) {
                 receivers.insert(node);
             }
@@ -66,12 +69,15 @@ impl Replica {
         round_trips.sort_unstable();
         let [lag, common_lag] =
             [lags.last(), lags.get(lags.len() / 2)].map(|lag| lag.copied().unwrap_or_default());
+        let crowded_out = self.transport.crowded_out_for(now, self.timeouts().election / 8);
+        let lag = lag.max(crowded_out.min(self.timeouts().crowded_out_max));
         let up = self.paxos.health().reports.recent(now);
         self.paxos.handle_links(Links {
             lag,
             common_lag,
             is_congested: 2 * congested.intersection(up).count() > up.count(),
             receivers,
+            active_senders,
             answerers,
             index_senders,
             round_trips,

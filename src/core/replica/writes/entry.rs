@@ -70,6 +70,10 @@ impl Entry {
         self.recovery.1 = now;
     }
 
+    pub(in crate::replica) fn has_taken(&self, request: RequestId) -> bool {
+        self.taken.contains_key(&request)
+    }
+
     pub(in crate::replica) fn has_waiting(&self) -> bool {
         !self.interrupted.is_empty() || !self.waiting.is_empty()
     }

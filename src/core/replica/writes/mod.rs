@@ -212,6 +212,14 @@ impl Replica {
         self.writes.known.insert(caller.name(), None);
     }
 
+    /// Drops a write that still waits here, because its client no longer does.
+    pub(super) fn withdraw(&mut self, caller: Caller) {
+        self.entry.waiting.remove(caller);
+        if self.writes.waiting.remove(caller) {
+            self.writes.known.remove(&caller.name());
+        }
+    }
+
     fn refer_to_leader(&mut self, now: Instant, caller: Caller) {
         self.refuse(now, caller, self.not_leader());
     }

@@ -45,10 +45,27 @@ fn a_leader_proposes_one_window_in_order_and_only_new_sessions_pass_the_rest() {
     let open = Request { session: 0, op: Op::OpenSession, ..put(200, 0) };
     replica.handle_request(now, address(9), open, Default::default());
     let proposed = replica.writes.proposed.iter().map(|(_, write)| write.caller.sequence);
-    // Before its first measurement, the window has 600 kB.
-    assert_eq!(Vec::from_iter(proposed), Vec::from_iter((1..=60).chain([200])));
+    // Before its first measurement, the window has 500 kB.
+    assert_eq!(Vec::from_iter(proposed), Vec::from_iter((1..=50).chain([200])));
     persist(&mut replica, now);
     assert!(!replica.writes.has_waiting() && replica.writes.known.is_empty());
+}
+
+#[test]
+fn a_waiting_write_is_dropped_when_its_own_client_reports_it_expired() {
+    let (now, mut replica) = leader_alone();
+    for sequence in 1..=53 {
+        replica.handle_request(now, address(9), put(sequence, 10_000), Default::default());
+    }
+    for (from, sequence) in [(9, 1), (9, 51), (8, 52)] {
+        let op = Op::Control { command: Inquiry::Expired.encode() };
+        let report = Request { op, ..put(sequence, 0) };
+        replica.handle_request(now, address(from), report, Default::default());
+    }
+    replica.writes.check_invariants(&replica.config.cluster.limits);
+    assert_eq!((replica.writes.proposed.len(), replica.writes.known.len()), (50, 52));
+    let waiting = std::iter::from_fn(|| replica.writes.waiting.pop());
+    assert_eq!(Vec::from_iter(waiting.map(|write| write.caller.sequence)), [52, 53]);
 }
 
 #[test]

@@ -1,8 +1,9 @@
 //! The datagrams to one peer, in batches that one system call sends.
 
 use super::Peer;
-use crate::time::Instant;
+use crate::time::{Duration, Instant};
 use crate::transport::LocalEnd;
+use crate::transport::config::ETHERNET_BYTES;
 use crate::transport::flight::SHORT_BYTES;
 use crate::transport::wire::{self, Header, Purpose};
 
@@ -22,12 +23,19 @@ impl Peer {
         shared: &mut LocalEnd,
     ) -> Option<(Vec<u8>, usize)> {
         let most_bytes = most_bytes.min(MAX_BATCH_BYTES);
-        self.outbox.set_datagram_bytes(self.datagram_bytes());
+        // The length stays for the batch, although the message that yields may begin or end in it.
+        let suitable = if self.next_yielding().is_some() {
+            ETHERNET_BYTES
+        } else {
+            self.congestion.datagram_bytes()
+        };
+        self.datagram_bytes = self.mtu.bytes().min(suitable);
+        self.outbox.set_datagram_bytes(self.datagram_bytes);
         let mut out = self.carry.take().or_else(|| self.copy.take()).unwrap_or_default();
         let mut segment_bytes = out.len();
         let mut segments = usize::from(!out.is_empty());
         // Size of the sealed batch with one more full datagram.
-        let (datagram_bytes, seal_bytes) = (self.datagram_bytes(), shared.seal_bytes);
+        let (datagram_bytes, seal_bytes) = (self.datagram_bytes, shared.seal_bytes);
         let next_bytes =
             |bytes: usize, segments: usize| bytes + datagram_bytes + (segments + 1) * seal_bytes;
         while segments < MAX_BATCH_SEGMENTS
@@ -56,7 +64,7 @@ impl Peer {
         shared.stats.datagrams_sent += segments as u64;
         shared.stats.batches_sent += 1;
         shared.stats.bytes_sent += out.len() as u64;
-        if self.congestion.is_between_members {
+        if self.is_member {
             shared.member_bytes += out.len() as u64;
         }
         Some((out, segment_bytes))
@@ -78,13 +86,14 @@ impl Peer {
         Some(bytes)
     }
 
-    fn datagram_bytes(&self) -> usize {
-        self.mtu.bytes().min(self.congestion.datagram_bytes())
+    /// A datagram may be sent while fewer bytes than this are in flight.
+    fn usable_bytes(&self, now: Instant) -> usize {
+        self.congestion.usable_bytes(now).min(self.yielding_window().unwrap_or(usize::MAX))
     }
 
     /// True if data waits, and the window and the pace let it go.
     fn may_send_data(&mut self, now: Instant) -> bool {
-        let fits = self.in_flight.bytes_in_flight() < self.congestion.usable_bytes(now);
+        let fits = self.in_flight.bytes_in_flight() < self.usable_bytes(now);
         let has_data = (fits || self.probes > 0) && self.outbox.has_sendable();
         self.paced_until = self.pacer.blocked_until(now).filter(|_| has_data && self.probes == 0);
         if self.paced_until.is_some() {
@@ -99,7 +108,7 @@ impl Peer {
             out.extend(copy);
             return true;
         }
-        let (config, datagram_bytes) = (&shared.config, self.datagram_bytes());
+        let (config, datagram_bytes) = (&shared.config, self.datagram_bytes);
         let has_data = self.may_send_data(now);
         let is_held = !has_data && !self.is_unreachable && self.outbox.has_sendable();
         if let Some(since) = std::mem::replace(&mut self.held_since, is_held.then_some(now)) {
@@ -162,7 +171,7 @@ impl Peer {
         is_resent: bool,
         shared: &LocalEnd,
     ) -> bool {
-        let (full_bytes, usable_bytes) = (self.datagram_bytes(), self.congestion.usable_bytes(now));
+        let (full_bytes, usable_bytes) = (self.datagram_bytes, self.usable_bytes(now));
         let has_more = self.outbox.has_sendable();
         // Segments of equal length make long batches: small gaps are padded, but little bandwidth
         // is wasted.
@@ -195,7 +204,10 @@ impl Peer {
         }
         self.note_wait(now);
         let burst_bytes = self.congestion.burst_bytes(&shared.config);
-        self.pacer.on_sent(now, bytes, &self.rtt, (window_bytes, burst_bytes), &shared.config);
+        if self.rtt.measured() >= Some(Duration::from_micros(shared.config.pacing_min_rtt_us)) {
+            let rtt = self.congestion.steady_rtt().unwrap_or(self.rtt.smoothed);
+            self.pacer.on_sent(now, bytes, rtt, (window_bytes, burst_bytes));
+        }
         self.probes = self.probes.saturating_sub(1);
         is_doubled
     }

@@ -84,7 +84,13 @@ fn hostile_frames(out: &mut Vec<u8>, rng: &mut Rng) {
                     let start = bits(rng, 61);
                     received.insert(start, start + rng.range(1, 1 << 33));
                 }
-                wire::put_ack(out, (&received, 0), Duration::ZERO, rng.next_u64() as u32, 64);
+                wire::put_ack(
+                    out,
+                    (&received, 0),
+                    (one_way::Timestamp(0), Duration::ZERO),
+                    rng.next_u64() as u32,
+                    64,
+                );
                 continue;
             }
         }

@@ -394,6 +394,11 @@ parameters! {
     /// (`nodes`), the same number of tolerated failures (`tolerance`), or the baseline's name alone
     /// (`name`).
     baseline_by: BaselineBy = BaselineBy::Nodes, of(scope::ALL).unsaid().column_group(1);
+    /// Whether the nodes that complete a quorum get a large value before the others (the setting
+    /// `transport.quorum_first`).
+    quorum_first: bool = true,
+        of(scope::NODES).compared().own().column_group(38).axis("sending order").caption("{}")
+            .names(&[("true", "quorum served first"), ("false", "all followers served at once")]);
 }
 
 const WEEK_MS: u64 = 7 * 86_400_000;

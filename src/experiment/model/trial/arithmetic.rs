@@ -12,8 +12,9 @@ use distkv_core::types::{Code, ReadFrom, ReadMode, WriteTo};
 
 /// How a leader spreads a value if it sends the least that its policy allows.
 struct Spread {
-    /// The part of the value that each follower gets.
+    /// The part of the value that each awaited follower gets, and the sum of all followers' parts.
     share: f64,
+    sent: f64,
     /// The followers that run, and those that must answer.
     followers: f64,
     awaited: f64,
@@ -24,7 +25,7 @@ struct Spread {
 impl Parameters {
     /// The least bytes that nodes send each other for a byte that is put.
     pub fn least_spread_bytes(&self) -> Option<f64> {
-        self.spread().map(|spread| spread.share * spread.followers)
+        self.spread().map(|spread| spread.sent)
     }
 
     /// The least bytes that the leader sends for a byte that is put, if it takes its part of the puts.
@@ -35,8 +36,9 @@ impl Parameters {
 
     /// The least bytes that all followers together receive for a byte that is put, also from clients.
     pub(crate) fn least_follower_bytes(&self) -> Option<f64> {
-        let (spread, entries) = (self.least_spread_bytes()?, self.entry_nodes());
-        Some(if entries > 1.0 { (1.0 + spread) * (1.0 - 1.0 / entries) } else { spread })
+        let (Spread { share, sent, .. }, entries) = (self.spread()?, self.entry_nodes());
+        let of_leader = ((1.0 + sent) / entries).max(share);
+        Some(if entries > 1.0 { 1.0 + sent - of_leader } else { sent })
     }
 
     /// True if every node takes puts, and sends their shards.
@@ -147,8 +149,8 @@ impl Parameters {
 
     /// The same for plain puts and gets.
     pub(crate) fn request_seconds(&self, puts: f64, gets: f64) -> f64 {
-        let Some(Spread { share, followers, .. }) = self.spread() else { return 0.0 };
-        let (spread, fetched) = (puts * share * followers, gets * self.fetched_share());
+        let Some(Spread { share, sent, followers, .. }) = self.spread() else { return 0.0 };
+        let (spread, fetched) = (puts * sent, gets * self.fetched_share());
         let values = if self.links == LinkModel::Shared {
             puts + spread + gets + fetched
         } else {
@@ -159,7 +161,9 @@ impl Parameters {
                 at_leader if self.has_entry_nodes() => {
                     let own = f64::from(u8::from(at_leader));
                     let mean = |all: f64, of_reads: f64| (all / nodes).max(own * of_reads);
-                    (mean(spread + gets + fetched, gets), mean(puts + spread + fetched, fetched))
+                    // The leader gets its share of every value, even where others get less.
+                    let received = mean(puts + spread + fetched, fetched).max(puts * share);
+                    (mean(spread + gets + fetched, gets), received)
                 }
                 true => (from_leader + gets, puts + fetched),
                 false => (from_leader.max((spread + gets + fetched) / nodes), puts),
@@ -397,7 +401,12 @@ impl Parameters {
         let awaited = spare + holders - 1.0;
         let may_copy = policy.family().is_adaptive() || self.has_registered_policy();
         let fewest_awaited = if may_copy { spare } else { awaited };
-        Some(Spread { share, followers: running - 1.0, awaited, fewest_awaited })
+        let followers = running - 1.0;
+        // Under `craft`, the followers beyond a quorum get one shard even if the others get copies.
+        let is_craft = policy == Policy::Craft.into();
+        let sent =
+            if is_craft { awaited * share + (followers - awaited) / k } else { followers * share };
+        Some(Spread { share, sent, followers, awaited, fewest_awaited })
     }
 }
 
@@ -458,7 +467,9 @@ mod tests {
             ("policy = 'replicate', links = 'shared'", 5.0),
             ("code = '2+3', links = 'shared'", 3.0),
             ("code = '2+3', links = 'shared', read_share = 1, cache_bytes = 0", 1.5),
-            ("failed_nodes = 1", 3.0),
+            ("failed_nodes = 1", 7.0 / 3.0),
+            ("failed_nodes = 2", 2.0),
+            ("failed_nodes = 1, write_to = 'any', links = 'duplex'", 1.0),
             ("failed_nodes = 1, failed_nodes_return = true", 4.0 / 3.0),
             ("policy = 'hybrid', failed_nodes = 1", 2.0),
             ("policy = 'flexraft', failed_nodes = 1", 1.5),

@@ -125,6 +125,9 @@ impl Parameters {
         if let Some(table) = config.tables.get_mut("transport").and_then(toml::Value::as_table_mut)
         {
             table.extend(set.map(|(key, bytes)| (key.to_owned(), bytes.cast_signed().into())));
+            if !self.quorum_first {
+                table.insert("quorum_first".to_owned(), false.into());
+            }
         }
         let is_emulated = self.shaper == Shaper::Emulator;
         let rate_mbit = if is_emulated { self.rate_mbit } else { 0.0 };

@@ -14,6 +14,9 @@ pub const SYSTEMS: [PublishedSystem; 3] = [
         parameters: &[("policy", "flexraft"), ("code", "3+2")],
     },
 ];
+/// With a node down, the first system of the paper sends full copies to all followers.
+const COPYING: PublishedSystem =
+    PublishedSystem { name: SYSTEMS[0].name, parameters: &[("policy", "replicate")] };
 const SIZES_KIB: [u32; 5] = [4, 64, 256, 1024, 2048];
 /// The mean milliseconds of a write, by failed nodes, system and size.
 const LATENCIES_MS: [[[f64; SIZES_KIB.len()]; SYSTEMS.len()]; 2] = [
@@ -44,11 +47,14 @@ pub fn add_to(figure: &mut Figure) {
 /// Our points of the system with this index in [`SYSTEMS`], as far as the paper has them too.
 pub fn counterparts(panel: &Panel, system: usize) -> Vec<Counterpart<'_>> {
     let Some(latencies_ms) = published_latencies(panel) else { return Vec::new() };
-    let mut lines = panel.points().into_iter().flat_map(|points| &points.lines);
-    let Some(line) = lines.find(|line| SYSTEMS[system].corresponds_to(&panel.series[line.series]))
-    else {
-        return Vec::new();
+    let line_of = |system: PublishedSystem| {
+        let mut lines = panel.points().into_iter().flat_map(|points| &points.lines);
+        lines.find(|line| {
+            !line.points.is_empty() && system.corresponds_to(&panel.series[line.series])
+        })
     };
+    let copying = line_of(COPYING).filter(|_| system == 0 && failed_nodes(panel) == Some(1));
+    let Some(line) = copying.or_else(|| line_of(SYSTEMS[system])) else { return Vec::new() };
     let mut counterparts = Vec::new();
     for ours in &line.points {
         let bytes = &panel.x_value(ours).value;
@@ -65,6 +71,9 @@ fn published_latencies(panel: &Panel) -> Option<&'static [[f64; SIZES_KIB.len()]
     if panel.metric.latency() != Some((PUT, Statistic::Mean)) {
         return None;
     }
-    let failed_nodes = panel.label.as_ref()?.value.as_u64()?;
-    LATENCIES_MS.get(usize::try_from(failed_nodes).ok()?)
+    LATENCIES_MS.get(failed_nodes(panel)?)
+}
+
+fn failed_nodes(panel: &Panel) -> Option<usize> {
+    usize::try_from(panel.label.as_ref()?.value.as_u64()?).ok()
 }

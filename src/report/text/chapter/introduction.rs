@@ -18,8 +18,9 @@ const POLICIES: [(&str, &str); 3] = [
     ),
     (
         "chain",
-        "Chain replication (van Renesse and Schneider, OSDI 2004) also stores full copies, but \
-         each node forwards the value to the next, so the leader sends it only once.",
+        "Chain replication also stores full copies, but each node forwards the value to the next, \
+         so the leader sends it only once. It is Multi-Paxos on the route of van Renesse and \
+         Schneider (OSDI 2004), not their protocol.",
     ),
     (
         "craft",
