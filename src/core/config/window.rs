@@ -176,9 +176,10 @@ impl AdmissionWindow {
         }
     }
 
-    /// Ends an operation that has missed its deadline.
+    /// Ends an operation that has missed its deadline. The window shrinks to half of what was in flight
+    /// at its admission, so that operations which expire together do not each halve it again.
     pub(crate) fn expire(&mut self, permit: Permit) {
-        self.bytes = (self.bytes.min(self.admitted_bytes) / 2).max(LEAST_BYTES);
+        self.bytes = self.bytes.min((permit.ahead_bytes + permit.bytes) / 2).max(LEAST_BYTES);
         self.release(permit);
     }
 
