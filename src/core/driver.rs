@@ -320,7 +320,7 @@ impl<D: Disk> NodeDriver<D> {
         Responder { replica, backlog, held_until }
     }
 
-    /// Runs `work` on the log. If it `may_wait` long for the disk, the node goes on answering.
+    /// Runs `work` on the log. If it `may_wait` long for the disk, the node keeps responding.
     fn with_log<T: Send>(
         &mut self,
         network: &mut impl Network<D>,

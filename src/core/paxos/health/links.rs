@@ -57,7 +57,7 @@ impl Links {
 
     /// The nearest `count` of `nodes`. Among those of one site, the ids from `first_id` on come first.
     pub(in crate::paxos) fn nearest(&self, nodes: NodeSet, count: u32, first_id: u8) -> NodeSet {
-        let mut nodes = Vec::from_iter(nodes.iter());
+        let mut nodes: Vec<u8> = nodes.iter().collect();
         nodes.sort_by_key(|node| (self.distance_class(*node), node.wrapping_sub(first_id)));
         nodes.into_iter().take(count as usize).collect()
     }
