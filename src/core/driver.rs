@@ -12,7 +12,7 @@ pub use backlog::Responder;
 use crate::config::SyncThread;
 use crate::netem::CardRoom;
 use crate::replica::{BATCH_BYTES, Output, Replica, Ticket};
-use crate::resources::{NODE, NodeResources, SURPLUS_VALUES};
+use crate::resources::{NODE, NodeResources, SURPLUS_VALUES, SYNC_NANOS};
 use crate::storage::{Disk, Log, LogError, OpenError, StoredValue};
 use crate::time::{Duration, Instant};
 use crate::transport::Transmit;
@@ -74,6 +74,8 @@ pub struct NodeDriver<D> {
     /// The start of the latest sync, and the duration of the last finished one.
     sync_began: Instant,
     sync_took: Duration,
+    /// The total duration of all finished syncs.
+    sync_time: Duration,
     /// The duration of the last append that may have started a segment.
     roll_over_took: Duration,
     backlog: Backlog,
@@ -108,6 +110,7 @@ impl<D: Disk> NodeDriver<D> {
             syncing_size: SyncSize::EMPTY,
             sync_began: now,
             sync_took: Duration::ZERO,
+            sync_time: Duration::ZERO,
             roll_over_took: Duration::ZERO,
             backlog: Backlog::default(),
             held_until: None,
@@ -242,6 +245,7 @@ impl<D: Disk> NodeDriver<D> {
         self.is_compaction_due = true;
         let now = now();
         self.sync_took = now.since(self.sync_began);
+        self.sync_time += self.sync_took;
         self.replica.handle_position(self.log.position());
         self.replica.handle_persisted(now, ticket);
         Ok(())
@@ -288,6 +292,8 @@ impl<D: Disk> NodeDriver<D> {
         let (replica, log) = (&self.replica, self.log.usage());
         let transport = replica.transport_stats();
         let counts = replica.counters().into_iter().map(|(name, count, _)| (name.into(), count));
+        let sync_nanos = self.sync_time.as_nanos().try_into().unwrap_or(u64::MAX);
+        let counts = counts.chain([(SYNC_NANOS.into(), sync_nanos)]);
         let surplus = self.log.surplus().len() as u64;
         NodeResources {
             role: NODE.to_owned(),

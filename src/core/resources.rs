@@ -16,6 +16,8 @@ pub const WRITES_IN_SNAPSHOTS: &str = "writes_in_snapshots";
 pub const WINDOW_WAIT_NANOS: &str = "window_wait_nanos";
 /// Counter: the time for which operations have waited for room among a node's values in flight.
 pub const IN_FLIGHT_WAIT_NANOS: &str = "in_flight_wait_nanos";
+/// Counter: the time for which a sync of the log has been running.
+pub const SYNC_NANOS: &str = "sync_nanos";
 /// Counter: the bytes that a node has sent to other emulated sites, or received from clients there.
 pub const BYTES_BETWEEN_SITES: &str = "bytes_between_sites";
 

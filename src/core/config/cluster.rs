@@ -355,7 +355,7 @@ fn check_members(members: &[Member]) -> Result<(), ConfigError> {
 }
 
 const fn default_hybrid_bytes() -> u32 {
-    4096
+    EpochConfig::DEFAULT_HYBRID_BYTES
 }
 
 const DEFAULT_CLUSTER: u64 = 1;

@@ -24,6 +24,9 @@ pub struct EpochConfig {
 }
 
 impl EpochConfig {
+    /// The default of [`Self::hybrid_bytes`].
+    pub const DEFAULT_HYBRID_BYTES: u32 = 4096;
+
     /// Validates the epoch, and sets the code to (1, N - 1) if the policy is `replicate`.
     ///
     /// # Errors

@@ -4,9 +4,26 @@
 //! policy only picks the code and c; c rises when too few nodes are alive for it. What counts as
 //! chosen is decided elsewhere, from what was acknowledged (rule 8).
 
-use crate::config::policies::{PolicyInput, has_steps, least_c};
+use crate::config::policies::delay_model::DelayModel;
+use crate::config::policies::{Pick, PolicyInput, has_steps, least_c};
+use crate::config::{EpochConfig, NamedPolicy};
 use crate::mutant::{Rule, enforced};
 use crate::types::{Code, NodeSet, ShardSet, ValueMeta};
+
+/// Returns the code of a new value and the number of shards for each node, as an idle leader without
+/// measurements of its links assigns them while the members `alive` are up.
+#[must_use]
+pub fn idle_assignment(
+    policy: NamedPolicy,
+    epoch: &EpochConfig,
+    alive: NodeSet,
+    payload_bytes: usize,
+) -> (Code, u8) {
+    let quorums = epoch.quorums();
+    let input = PolicyInput { epoch, quorums, alive, in_flight_bytes: 0, delays: DelayModel::NONE };
+    let Pick { code, c } = policy.pick(&input, payload_bytes);
+    (code, grown(&input, code, c))
+}
 
 /// The c, at least `c`, with which the nodes alive can choose the value. A value of another epoch
 /// may need more shards per node than its own policy gave it.
@@ -60,9 +77,7 @@ pub(super) fn leader_copy(meta: &ValueMeta, rank: u8, message_bytes: usize) -> S
 mod tests {
     use super::super::choice::is_chosen;
     use super::*;
-    use crate::config::policies::Pick;
-    use crate::config::policies::delay_model::DelayModel;
-    use crate::config::{EpochConfig, NamedPolicy, Policy};
+    use crate::config::Policy;
     use crate::rng::Rng;
     use crate::types::{Epoch, NODES_MAX};
 

@@ -59,7 +59,7 @@ impl Parameters {
 }
 
 /// The named counters of nodes. A test with real nodes checks that none is missing.
-const COUNTERS: [&str; 33] = [
+const COUNTERS: [&str; 34] = [
     distkv_core::resources::BYTES_BETWEEN_SITES,
     "elections_won",
     "campaigns",
@@ -89,6 +89,7 @@ const COUNTERS: [&str; 33] = [
     "turns_over_100ms",
     distkv_core::resources::WINDOW_WAIT_NANOS,
     distkv_core::resources::IN_FLIGHT_WAIT_NANOS,
+    distkv_core::resources::SYNC_NANOS,
     distkv_core::resources::NANOS_IN_SNAPSHOTS,
     distkv_core::resources::WRITES_IN_SNAPSHOTS,
     "stalls_over_10ms_in_snapshots",
