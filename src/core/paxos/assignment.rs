@@ -10,17 +10,18 @@ use crate::config::{EpochConfig, NamedPolicy};
 use crate::mutant::{Rule, enforced};
 use crate::types::{Code, NodeSet, ShardSet, ValueMeta};
 
-/// Returns the code of a new value and the number of shards for each node, as an idle leader without
+/// Returns the code of a new value and the number of shards for each node, as a leader without
 /// measurements of its links assigns them while the members `alive` are up.
 #[must_use]
-pub fn idle_assignment(
+pub fn planned_assignment(
     policy: NamedPolicy,
     epoch: &EpochConfig,
     alive: NodeSet,
+    in_flight_bytes: usize,
     payload_bytes: usize,
 ) -> (Code, u8) {
     let quorums = epoch.quorums();
-    let input = PolicyInput { epoch, quorums, alive, in_flight_bytes: 0, delays: DelayModel::NONE };
+    let input = PolicyInput { epoch, quorums, alive, in_flight_bytes, delays: DelayModel::NONE };
     let Pick { code, c } = policy.pick(&input, payload_bytes);
     (code, grown(&input, code, c))
 }

@@ -34,7 +34,7 @@ mod view;
 
 pub use acceptor::effects::Ticket;
 pub(crate) use actions::Spread;
-pub use assignment::idle_assignment;
+pub use assignment::planned_assignment;
 pub use candidate::Reach;
 pub(crate) use candidate::voters::VoterReport;
 pub use catch_up::gather::Gathered;
