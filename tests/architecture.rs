@@ -38,6 +38,8 @@ const EXPERIMENT: Layers = &[
 const REPORT: Layers = &[
     &["format", "statistics"],
     &["trials"],
+    &["points"],
+    &["comparisons"],
     &["names"],
     &["figures"],
     &["analysis"],

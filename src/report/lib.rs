@@ -7,25 +7,29 @@
 //! The source directories form layers, each of which imports only earlier ones:
 //!
 //! 1. `format` and `statistics`: number formatting, escaping and tables; tests on paired trials.
-//! 2. `trials`: results with parsed parameters, grouped into points.
-//! 3. `names`: the names of systems, conditions and metrics.
-//! 4. `figures`: the data of figures.
-//! 5. `analysis`: points, comparisons, predictions and the quality of a run, as typed values.
-//! 6. `text`: the wording of captions, answers and tables.
-//! 7. `model`: the report, which holds all of the above for one run.
-//! 8. `render`: the rendering of a figure as a drawing and as tables.
-//! 9. `output`: the terminal, Markdown, HTML, LaTeX and JSON outputs of the report.
-//! 10. [`folder`]: reading a run and writing its files.
+//! 2. `trials`: results with parsed parameters.
+//! 3. `points`: the table of points, which has every estimate and note once.
+//! 4. `comparisons`: the rule that finds a point's baseline, and the ratio between the two.
+//! 5. `names`: the names of systems, conditions and metrics.
+//! 6. `figures`: the rows that each figure selects from the table of points.
+//! 7. `analysis`: trends, configurations, predictions and the quality of a run, as typed values.
+//! 8. `text`: the wording of captions, answers and tables.
+//! 9. `model`: the report, which holds all of the above for one run.
+//! 10. `render`: the rendering of a figure as a drawing and as tables.
+//! 11. `output`: the terminal, Markdown, HTML, LaTeX and JSON outputs of the report.
+//! 12. [`folder`]: reading a run and writing its files.
 #![allow(clippy::disallowed_methods, clippy::disallowed_types)]
 #![cfg_attr(test, allow(clippy::unwrap_used, clippy::cast_possible_truncation))]
 
 mod analysis;
+mod comparisons;
 mod figures;
 pub mod folder;
 mod format;
 mod model;
 mod names;
 mod output;
+mod points;
 mod render;
 mod statistics;
 #[cfg(test)]
@@ -33,9 +37,10 @@ mod tests;
 mod text;
 mod trials;
 
-pub use analysis::costs::{Cost, Prices};
+pub use analysis::costs::Prices;
 pub use analysis::regression::{CompareVerdict, Compared, Criterion, RunComparison};
 pub use analysis::reproduction::{Agreement, Reproduction};
 pub use format::number_text;
 pub use format::table::terminal_table;
+pub use points::Cost;
 pub use text::reproduction::reproduction_table;

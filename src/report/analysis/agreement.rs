@@ -98,8 +98,7 @@ pub fn panel_agreements(figure: &Figure, tolerance: f64) -> Vec<PanelAgreement<'
 }
 
 fn panel_agreement(panel: &Panel, tolerance: f64) -> Option<PanelAgreement<'_>> {
-    let ratios: Vec<f64> =
-        panel.points()?.all().filter_map(|point| Some(point.ratio?.value())).collect();
+    let ratios: Vec<f64> = panel.rows.iter().filter_map(|row| Some(row.ratio?.value())).collect();
     Some(PanelAgreement {
         panel,
         count: ratios.len(),
@@ -118,10 +117,12 @@ pub fn store_values(figure: &Figure) -> Vec<StoreValues<'_>> {
 }
 
 fn store_values_in(panel: &Panel) -> Vec<StoreValues<'_>> {
-    let Some(points) = panel.points() else { return Vec::new() };
+    if panel.points().is_none() {
+        return Vec::new();
+    }
     let Some(positions) = CodePositions::new(&panel.x_axis) else { return Vec::new() };
     let mut stores = Vec::new();
-    for line in &points.lines {
+    for line in panel.lines() {
         stores.push(StoreValues {
             panel,
             series: &panel.series[line.series],
@@ -146,8 +147,8 @@ fn store_values_in(panel: &Panel) -> Vec<StoreValues<'_>> {
     stores
 }
 
-fn value_at(line: &Line, position: usize) -> Option<f64> {
-    Some(line.point_at(position)?.y.value())
+fn value_at(line: Line<'_>, position: usize) -> Option<f64> {
+    Some(line.row_at(position)?.y.value())
 }
 
 /// The speedup of another store that is furthest from ours in the same panel.

@@ -1,52 +1,36 @@
-//! Compares one system with another in all scenarios of a dataset: where it is ahead, and the trend
-//! of that. The trend chooses among the sentences that an experiment file has written.
+//! Compares one system with another in several scenarios: where it is ahead, and the trend of that.
+//! The trend chooses among the sentences that an experiment file has written.
 
-use super::dataset::{Dataset, Observation};
+use super::dataset::{Condition, Dataset, Observation};
+use crate::comparisons::{Ratio, Standing, Weakness};
+use crate::figures::{Place, XKind};
+use crate::format::Bounded;
 use crate::trials::ParameterList;
-use distkv_experiment::stats::Estimate;
 use std::cmp::Ordering;
 
-/// The least factor that counts as a lead if the ratio has an interval.
-const LEAD_MIN: f64 = 1.05;
-/// The same for a ratio without an interval.
-const LEAD_WITHOUT_INTERVAL_MIN: f64 = 1.1;
-/// A tie needs an interval within this factor of 1.
-const TIE_WITHIN: f64 = 1.25;
-/// If one side serves nothing, the advantage must still be finite.
-const RATIO_MIN: f64 = 1e-6;
-
 #[derive(Clone, Debug)]
-pub struct Comparison<'a> {
-    pub dataset: &'a Dataset<'a>,
-    /// The index of the system that it is about.
-    pub subject: usize,
-    /// The system that the subject is compared with; None for its own baseline in each scenario.
-    pub reference: Option<usize>,
+pub struct Comparison {
+    /// The name of the system that it is about.
+    pub subject: String,
+    /// The name of the system that the subject is compared with.
+    pub reference: String,
     /// In the order of the scenarios; never empty.
-    pub points: Vec<ComparedPoint<'a>>,
+    pub outcomes: Vec<Outcome>,
+    /// A failure that only the reference survives, if that is the baseline.
+    pub weakness: Option<Weakness>,
+    /// True if the scenarios differ only along a numeric x axis.
+    pub is_along_x: bool,
 }
 
-/// The comparison in one scenario.
+/// The two systems in one scenario.
 #[derive(Clone, Debug)]
-pub struct ComparedPoint<'a> {
-    /// The observation of the subject.
-    pub observation: &'a Observation<'a>,
-    pub ratio: Estimate,
-    /// The logarithm of the ratio, with the sign that makes more better.
-    pub advantage: f64,
-    pub standing: Standing,
-    /// True if the reference is only a lower bound, so that the ratio is an upper bound.
-    pub is_upper_bound: bool,
-}
-
-/// How the subject does at one point.
-#[derive(Clone, Copy, Debug, PartialEq, Eq)]
-pub enum Standing {
-    Ahead,
-    Behind,
-    Tied,
-    /// The numbers differ, or may do so, but the trials do not show it.
-    Uncertain,
+pub struct Outcome {
+    pub conditions: Vec<Condition>,
+    pub ratio: Ratio,
+    /// The value of the subject.
+    pub value: f64,
+    pub reference_value: f64,
+    pub is_less_better: bool,
 }
 
 /// How the subject does at all points together.
@@ -75,9 +59,9 @@ pub struct Selection {
     pub at: ParameterList,
 }
 
-impl<'a> Comparison<'a> {
+impl Comparison {
     /// None if `dataset` lacks the numbers for it.
-    pub fn new(dataset: &'a Dataset<'a>, selection: &Selection) -> Option<Self> {
+    pub fn new(dataset: &Dataset<'_>, selection: &Selection) -> Option<Self> {
         if selection.reference.is_some() || dataset.has_ratios() || dataset.baseline.is_some() {
             return Self::best_against(dataset, selection.reference, selection);
         }
@@ -88,14 +72,33 @@ impl<'a> Comparison<'a> {
             .min_by(|left, right| left.mean_advantage().total_cmp(&right.mean_advantage()))
     }
 
-    /// The comparison of `subject` with its baseline; None if it has none.
-    pub fn with_baseline(dataset: &'a Dataset<'a>, subject: usize) -> Option<Self> {
-        Self::between(dataset, subject, None, &ParameterList::default())
+    /// The `outcomes` of the system `subject` against `reference`, or else against its baseline. None
+    /// if there are none.
+    pub(super) fn from_outcomes(
+        dataset: &Dataset<'_>,
+        subject: usize,
+        reference: Option<usize>,
+        outcomes: Vec<Outcome>,
+    ) -> Option<Self> {
+        let first = &outcomes.first()?.conditions;
+        let points = dataset.first_panel().points();
+        let is_along_x = points.is_some_and(|points| points.x_kind == XKind::Number)
+            && outcomes.iter().all(|Outcome { conditions, .. }| {
+                conditions.first().is_some_and(|x| x.is_of(&dataset.x_axis().key))
+                    && conditions.get(1..) == first.get(1..)
+            });
+        Some(Self {
+            subject: dataset.system_name(subject),
+            reference: dataset.reference_name(reference),
+            outcomes,
+            weakness: dataset.weakness(subject).filter(|_| reference.is_none()),
+            is_along_x,
+        })
     }
 
     /// The best comparison with `reference` among the subjects that `selection` allows.
     fn best_against(
-        dataset: &'a Dataset<'a>,
+        dataset: &Dataset<'_>,
         reference: Option<usize>,
         selection: &Selection,
     ) -> Option<Self> {
@@ -106,32 +109,27 @@ impl<'a> Comparison<'a> {
     }
 
     fn between(
-        dataset: &'a Dataset<'a>,
+        dataset: &Dataset<'_>,
         subject: usize,
         reference: Option<usize>,
         at: &ParameterList,
     ) -> Option<Self> {
         // A system that differs from the baseline in a further parameter of a panel has no pairs.
-        let mut own = dataset.observations.iter().filter(|found| found.system == subject);
-        let is_unpaired = dataset.panel.is_some() && own.all(|found| found.ratio.is_none());
+        let is_unpaired = dataset.panel.is_some()
+            && dataset.of_system(subject).all(|found| found.row.ratio.is_none());
         let is_by_pairs = reference == dataset.baseline && !is_unpaired;
         let reference = if is_by_pairs { None } else { reference };
-        let points: Vec<ComparedPoint<'a>> = dataset
-            .observations
-            .iter()
-            .filter(|observation| observation.system == subject)
+        let outcomes = dataset
+            .of_system(subject)
             .filter(|observation| dataset.is_at(observation.scenario, at))
-            .filter_map(|observation| ComparedPoint::new(dataset, observation, reference))
+            .filter_map(|observation| Outcome::new(dataset, observation, reference))
             .collect();
-        if points.is_empty() {
-            return None;
-        }
-        Some(Self { dataset, subject, reference, points })
+        Self::from_outcomes(dataset, subject, reference, outcomes)
     }
 
     pub fn trend(&self) -> Trend {
         let ahead_count = self.count(Standing::Ahead);
-        if ahead_count == self.points.len() {
+        if ahead_count == self.outcomes.len() {
             Trend::Ahead
         } else if ahead_count > 0 && self.is_ahead_at_the_end(ahead_count) {
             Trend::AheadFrom
@@ -139,7 +137,7 @@ impl<'a> Comparison<'a> {
             Trend::Mixed
         } else if self.count(Standing::Behind) > 0 {
             Trend::Behind
-        } else if self.count(Standing::Tied) == self.points.len() {
+        } else if self.count(Standing::Tied) == self.outcomes.len() {
             Trend::Tied
         } else {
             Trend::Uncertain
@@ -148,173 +146,127 @@ impl<'a> Comparison<'a> {
 
     /// The number of points with this `standing`.
     pub fn count(&self, standing: Standing) -> usize {
-        self.points.iter().filter(|point| point.standing == standing).count()
+        self.outcomes.iter().filter(|point| point.standing() == standing).count()
     }
 
     /// The points that decide the trend: those where it is ahead, or else behind, or else all.
-    pub fn deciding_points(&self) -> Vec<&ComparedPoint<'a>> {
+    pub fn deciding_points(&self) -> Vec<&Outcome> {
         for standing in [Standing::Ahead, Standing::Behind] {
             if self.count(standing) > 0 {
-                return self.points.iter().filter(|point| point.standing == standing).collect();
+                return self.outcomes.iter().filter(|point| point.standing() == standing).collect();
             }
         }
-        self.points.iter().collect()
+        self.outcomes.iter().collect()
     }
 
     /// Its best point. One where it is ahead comes before one that is uncertain.
-    pub fn best(&self) -> &ComparedPoint<'a> {
-        let rank = |point: &ComparedPoint<'_>| (point.standing == Standing::Ahead, point.advantage);
+    pub fn best(&self) -> &Outcome {
+        let rank = |point: &Outcome| (point.standing() == Standing::Ahead, point.advantage());
         let better = |best, point| if rank(point) > rank(best) { point } else { best };
-        self.points.iter().fold(&self.points[0], better)
+        self.outcomes.iter().fold(&self.outcomes[0], better)
     }
 
     /// Its worst point. One where it is behind comes first, and one where it is ahead last.
-    pub fn worst(&self) -> &ComparedPoint<'a> {
-        let rank = |point: &ComparedPoint<'_>| {
-            (point.standing != Standing::Behind, point.standing == Standing::Ahead, point.advantage)
+    pub fn worst(&self) -> &Outcome {
+        let rank = |point: &Outcome| {
+            (
+                point.standing() != Standing::Behind,
+                point.standing() == Standing::Ahead,
+                point.advantage(),
+            )
         };
         let worse = |worst, point| if rank(point) < rank(worst) { point } else { worst };
-        self.points.iter().fold(&self.points[0], worse)
+        self.outcomes.iter().fold(&self.outcomes[0], worse)
     }
 
     /// The point with the lowest ratio, however uncertain it is.
-    pub fn lowest(&self) -> &ComparedPoint<'a> {
-        self.points.iter().min_by(by_ratio).unwrap_or(&self.points[0])
+    pub fn lowest(&self) -> &Outcome {
+        self.outcomes.iter().min_by(by_ratio).unwrap_or(&self.outcomes[0])
     }
 
     /// The point with the highest ratio, however uncertain it is.
-    pub fn highest(&self) -> &ComparedPoint<'a> {
-        self.points.iter().max_by(by_ratio).unwrap_or(&self.points[0])
+    pub fn highest(&self) -> &Outcome {
+        self.outcomes.iter().max_by(by_ratio).unwrap_or(&self.outcomes[0])
     }
 
-    /// True if the points lie along the x axis, and the subject is ahead at the last `count`.
+    /// True if the scenarios lie along the x axis, and the subject is ahead at the last `count`.
     fn is_ahead_at_the_end(&self, count: usize) -> bool {
-        let first = self.dataset.conditions(self.points[0].observation);
-        let differs_only_in_x = self.points.iter().all(|point| {
-            let conditions = self.dataset.conditions(point.observation);
-            conditions.first().is_some_and(|x| x.is_of(&self.dataset.x_axis().key))
-                && conditions.get(1..) == first.get(1..)
-        });
-        self.dataset.is_ordered
-            && differs_only_in_x
-            && self.points.iter().rev().take(count).all(|point| point.standing == Standing::Ahead)
+        let mut last = self.outcomes.iter().rev().take(count);
+        self.is_along_x && last.all(|outcome| outcome.standing() == Standing::Ahead)
     }
 
     /// Greater is better. Being ahead anywhere counts most, and no system profits from lacking the
     /// points that are hard for it.
     fn rank(&self) -> (bool, usize, f64) {
-        (self.best().standing == Standing::Ahead, self.points.len(), self.mean_advantage())
+        (self.best().standing() == Standing::Ahead, self.outcomes.len(), self.mean_advantage())
     }
 
     fn mean_advantage(&self) -> f64 {
-        self.points.iter().map(|point| point.advantage).sum::<f64>() / self.points.len() as f64
+        self.outcomes.iter().map(|point| point.advantage()).sum::<f64>()
+            / self.outcomes.len() as f64
     }
 }
 
-fn by_ratio(left: &&ComparedPoint<'_>, right: &&ComparedPoint<'_>) -> Ordering {
+fn by_ratio(left: &&Outcome, right: &&Outcome) -> Ordering {
     left.ratio.value().total_cmp(&right.ratio.value())
 }
 
-impl<'a> ComparedPoint<'a> {
+impl Outcome {
     /// Compares `observation` with the system `reference`, or else with its baseline. None if they
     /// have no ratio.
-    pub(super) fn new(
+    pub fn new(
         dataset: &Dataset<'_>,
-        observation: &'a Observation<'a>,
+        observation: &Observation<'_>,
         reference: Option<usize>,
     ) -> Option<Self> {
-        let (ratio, is_upper_bound) = match reference {
-            Some(reference) => {
-                let other = counterpart(dataset, observation, reference)?;
-                (quotient(&observation.value, &other.value)?, other.is_lower_bound)
+        let system = reference.or(dataset.baseline);
+        let other = system.and_then(|system| dataset.observation(system, observation.scenario));
+        // Paired trials tell a system from its baseline more exactly than their two intervals do.
+        let ratio = match (observation.row.ratio.filter(|_| reference.is_none()), other) {
+            (Some(paired), _) => paired,
+            (None, Some(other)) if other.system != observation.system => {
+                // Where trials are paired, a missing ratio has a reason, unless one side is zero.
+                let is_paired = reference.is_none() && observation.row.place == Place::Point;
+                if is_paired && observation.value() * other.value() != 0.0 {
+                    return None;
+                }
+                unpaired_ratio(observation, other)?
             }
-            None => (ratio_to_baseline(dataset, observation)?, observation.has_bounded_baseline),
+            (None, _) => return None,
         };
-        if observation.is_lower_bound && is_upper_bound {
-            return None;
-        }
-        let log_ratio = ratio.value().clamp(RATIO_MIN, RATIO_MIN.recip()).ln();
-        let is_less_better = dataset.is_more_better() == Some(false);
-        let advantage = if is_less_better { -log_ratio } else { log_ratio };
-        let mut standing = Standing::new(&ratio, advantage);
-        // A side that is only a lower bound can win, but neither lose nor tie.
-        if observation.is_lower_bound && standing != Standing::Ahead
-            || is_upper_bound && standing != Standing::Behind
-        {
-            standing = Standing::Uncertain;
-        }
-        Some(Self { observation, ratio, advantage, standing, is_upper_bound })
+        Some(Self {
+            conditions: dataset.conditions(observation).to_vec(),
+            ratio,
+            value: observation.value(),
+            // If the dataset lacks the value, the ratio implies it.
+            reference_value: other.map_or(observation.value() / ratio.value(), Observation::value),
+            is_less_better: dataset.is_more_better() == Some(false),
+        })
+    }
+
+    pub fn standing(&self) -> Standing {
+        self.ratio.standing(self.is_less_better)
+    }
+
+    fn advantage(&self) -> f64 {
+        self.ratio.advantage(self.is_less_better)
     }
 }
 
-impl Standing {
-    pub(super) fn new(ratio: &Estimate, advantage: f64) -> Self {
-        let interval = ratio.low.zip(ratio.high);
-        let is_clear = match interval {
-            Some((low, high)) => advantage.abs() > LEAD_MIN.ln() && !(low..=high).contains(&1.0),
-            None => advantage.abs() > LEAD_WITHOUT_INTERVAL_MIN.ln(),
-        };
-        let is_narrow =
-            interval.is_none_or(|(low, high)| low >= TIE_WITHIN.recip() && high <= TIE_WITHIN);
-        if is_clear && advantage > 0.0 {
-            Self::Ahead
-        } else if is_clear {
-            Self::Behind
-        } else if is_narrow && advantage.abs() <= LEAD_MIN.ln() {
-            Self::Tied
-        } else {
-            Self::Uncertain
-        }
-    }
-}
-
-/// The observation of another `system` in the same scenario.
-fn counterpart<'d>(
-    dataset: &'d Dataset<'_>,
-    observation: &Observation<'_>,
-    system: usize,
-) -> Option<&'d Observation<'d>> {
-    if system == observation.system {
+/// Two lower bounds say nothing about their ratio.
+fn unpaired_ratio(dividend: &Observation<'_>, divisor: &Observation<'_>) -> Option<Ratio> {
+    if dividend.is_lower_bound() && divisor.is_lower_bound() {
         return None;
     }
-    dataset.observation(system, observation.scenario)
-}
-
-fn ratio_to_baseline(dataset: &Dataset<'_>, observation: &Observation<'_>) -> Option<Estimate> {
-    // Paired trials tell a system from its baseline more exactly than their two intervals do.
-    if observation.ratio.is_some() {
-        return observation.ratio;
-    }
-    let baseline = counterpart(dataset, observation, dataset.baseline?)?;
-    // Where trials are paired, a missing ratio has a reason, unless one side is zero.
-    let has_zero = observation.value.value() * baseline.value.value() == 0.0;
-    if dataset.is_paired && !has_zero {
-        return None;
-    }
-    quotient(&observation.value, &baseline.value)
-}
-
-/// The ratio of two independent estimates. Its interval excludes 1 only if theirs do not overlap.
-fn quotient(dividend: &Estimate, divisor: &Estimate) -> Option<Estimate> {
-    let divide =
-        |above: Option<f64>, below: Option<f64>| Some(above? / below?.max(f64::MIN_POSITIVE));
-    let has_positive_side = dividend.value() > 0.0 || divisor.value() > 0.0;
-    if !has_positive_side {
-        return None;
-    }
-    Some(Estimate {
-        median: dividend.value() / divisor.value(),
-        low: divide(dividend.low, divisor.high),
-        high: divide(dividend.high, divisor.low),
-        trials: dividend.trials.min(divisor.trials),
-    })
+    let bounded = Bounded::new(dividend.is_lower_bound(), divisor.is_lower_bound());
+    Ratio::unpaired(&dividend.row.y, &divisor.row.y, bounded)
 }
 
 #[cfg(test)]
 mod tests {
     use super::*;
     use crate::analysis::figure::FigureAnalysis;
-    use crate::analysis::samples::{LossSweep, policy};
+    use crate::analysis::samples::LossSweep;
     use crate::figures::samples;
     use distkv_experiment::TrialResult;
 
@@ -347,7 +299,7 @@ mod tests {
             LossSweep::new(&[("craft", &[1.3, 0.4]), ("hybrid", &[1.0, 1.0])]),
             LossSweep::new(&[("craft", &[1.5, 1.5]), ("hybrid", &[3.0])]),
         ] {
-            sweep.check(|comparison| assert_eq!(policy(comparison, comparison.subject), "craft"));
+            sweep.check(|comparison| assert_eq!(comparison.subject, "EC 3+2"));
         }
     }
 
@@ -358,12 +310,13 @@ mod tests {
         let analysis = FigureAnalysis::new(figure);
         let dataset = &analysis.datasets[0];
         let rs_paxos = dataset.system_named("rs-paxos").unwrap();
-        let comparison = Comparison::with_baseline(dataset, rs_paxos).unwrap();
+        let of_rs_paxos = Selection { subject: Some(rs_paxos), ..Selection::default() };
+        let comparison = Comparison::new(dataset, &of_rs_paxos).unwrap();
         let worst = comparison.worst();
-        assert_eq!(comparison.points.len(), 3);
-        assert_eq!(worst.standing, Standing::Behind);
+        assert_eq!(comparison.outcomes.len(), 3);
+        assert_eq!(worst.standing(), Standing::Behind);
         assert_eq!(worst.ratio.value(), 0.0);
-        assert_eq!(dataset.conditions(worst.observation)[0].value_of("label").unwrap(), "2");
+        assert_eq!(worst.conditions[0].value_of("label").unwrap(), "2");
 
         let selection = Selection {
             subject: dataset.system_named("craft"),
@@ -371,8 +324,8 @@ mod tests {
             ..Selection::default()
         };
         let reverse = Comparison::new(dataset, &selection).unwrap();
-        assert_eq!(reverse.best().standing, Standing::Ahead);
-        assert_eq!(reverse.best().observation.scenario, worst.observation.scenario);
+        assert_eq!(reverse.best().standing(), Standing::Ahead);
+        assert_eq!(reverse.best().conditions, worst.conditions);
     }
 
     /// The numbers of cells of a surface in which erasure coding is ahead, and behind.

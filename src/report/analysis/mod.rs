@@ -1,4 +1,4 @@
-//! What follows from the trials and figures of a run, as typed values.
+//! What follows from the points and figures of a run, as typed values.
 
 pub mod agreement;
 pub mod break_even;
@@ -10,8 +10,7 @@ pub mod costs;
 pub mod dataset;
 pub mod environment;
 pub mod figure;
-pub mod plotted;
-pub mod point;
+pub mod precision;
 pub mod predictions;
 pub mod published;
 pub mod quality;

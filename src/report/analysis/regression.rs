@@ -4,7 +4,7 @@
 //! family for Holm's correction. A difference below the threshold counts as equal, whatever its p
 //! value.
 
-use super::costs::Cost;
+use crate::points::Cost;
 use crate::statistics::paired::{PAIRS_MIN, SIGNIFICANT, Tested, holm};
 use crate::trials::Trial;
 use distkv_experiment::metric::Metric;

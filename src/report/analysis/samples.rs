@@ -66,14 +66,9 @@ impl LossSweep {
     }
 
     /// Calls `assertions` with the comparison of the best system.
-    pub fn check(&self, assertions: impl FnOnce(&Comparison<'_>)) {
+    pub fn check(&self, assertions: impl FnOnce(&Comparison)) {
         let figures = self.figures();
         let analysis = FigureAnalysis::new(&figures[0]);
         assertions(&Comparison::new(&analysis.datasets[0], &Selection::default()).unwrap());
     }
-}
-
-/// The policy of a system in the dataset of `comparison`.
-pub fn policy<'a>(comparison: &Comparison<'a>, system: usize) -> &'a str {
-    comparison.dataset.systems[system].parameters.get("policy").unwrap().as_str().unwrap()
 }

@@ -3,8 +3,8 @@
 use crate::names::store_title;
 use crate::trials::{Note, Trial};
 use distkv_core::types::Code;
-use distkv_experiment::DISTKV;
 use distkv_experiment::stats::median;
+use distkv_experiment::{DISTKV, Shaper, TrialKind};
 use std::collections::{BTreeMap, BTreeSet};
 
 #[derive(Clone, Debug, Default)]
@@ -50,7 +50,7 @@ impl Scope {
             scope.trial_count += 1;
             scope.simulated_count += usize::from(trial.is_simulated());
             scope.stolen_count += usize::from(trial.has_remark(Note::STOLEN));
-            if trial.value("kind") != "codec" {
+            if trial.parameters().kind != TrialKind::Codec {
                 scope.add_system(trial);
                 scope.add_network(trial);
                 scope.seconds.extend(trial.run().map(|run| run.seconds));
@@ -79,7 +79,7 @@ impl Scope {
 
     fn add_system(&mut self, trial: &Trial) {
         let parameters = trial.parameters();
-        if trial.value("store") != DISTKV {
+        if parameters.store != DISTKV {
             self.other_stores.extend(store_title(trial));
             return;
         }
@@ -101,7 +101,7 @@ impl Scope {
         Span::include(&mut self.losses, parameters.client_loss_percent);
         self.has_sites |= !parameters.sites.is_empty();
         if parameters.rate_mbit > 0.0 {
-            self.has_kernel_links |= trial.value("shaper") == "kernel";
+            self.has_kernel_links |= parameters.shaper == Shaper::Kernel;
         } else {
             self.has_loopback |= trial.result().provenance.shared_machine && !trial.is_simulated();
         }

@@ -1,9 +1,9 @@
 //! A figure, and what holds for all its panels together.
 
-use super::panel::{self, Axis, Baseline, BaselineSize, Origin, Panel, Series};
-use super::plot::{Plot, Point, XKind};
+use super::panel::{self, Axis, BaselineSize, Origin, Panel, Series};
+use super::plot::{Plot, XKind};
 use super::published::Publication;
-use crate::format::Bounded;
+use super::row::{Place, Row};
 use crate::names::{Quantity, Setting};
 use distkv_experiment::figure::Adjusted;
 use distkv_experiment::metric::{Metric, Statistic};
@@ -40,19 +40,6 @@ pub struct Extras {
     /// For a load curve of an experiment file, its throughput and its latency over the number of
     /// clients. These panels are compared and tabulated, but not drawn.
     pub by_clients: Vec<Panel>,
-}
-
-/// The ratio of one point to its baseline, in the list of all ratios of a figure.
-#[derive(Clone, Debug)]
-pub struct ListedRatio {
-    /// The name of its series in the legend.
-    pub series: String,
-    /// Its value of x, followed by the name of its panel.
-    pub position: String,
-    /// The metric of its panel.
-    pub metric: Metric,
-    pub estimate: Estimate,
-    pub bounded: Bounded,
 }
 
 /// What tells the panels of a figure apart.
@@ -116,12 +103,14 @@ impl Figure {
     }
 
     /// The throughput at a point of a load curve, with its interval, if the figure has that.
-    pub fn throughput_at(&self, series: &Series, point: &Point) -> Option<Estimate> {
+    pub fn throughput_at(&self, series: &Series, point: &Row) -> Option<Estimate> {
         let throughputs = self.extras.by_clients.first()?;
         let clients = self.first_panel().x_value(point);
-        let mut lines = throughputs.points()?.lines.iter();
-        let line = lines.find(|line| throughputs.series[line.series].legend == series.legend)?;
-        Some(line.points.iter().find(|other| throughputs.x_value(other) == clients)?.y)
+        let is_same = |other: &&Row| {
+            throughputs.series[other.series].legend == series.legend
+                && throughputs.x_value(other) == clients
+        };
+        Some(throughputs.rows.iter().find(is_same)?.y)
     }
 
     pub fn is_load_curve(&self) -> bool {
@@ -136,14 +125,6 @@ impl Figure {
             self.baseline_name(),
             self.common_value("read_share"),
         )
-    }
-
-    /// The baseline that all panels share; None if they have none, or several.
-    pub fn common_baseline(&self) -> Option<&Baseline> {
-        if self.has_several_baselines() {
-            return None;
-        }
-        self.first_panel().baseline.as_ref()
     }
 
     pub fn has_baseline(&self) -> bool {
@@ -163,28 +144,6 @@ impl Figure {
             return "the baseline of each panel";
         }
         self.first_panel().baseline_name()
-    }
-
-    /// The ratios of all panels and series.
-    pub fn ratios(&self) -> Vec<ListedRatio> {
-        let mut ratios = Vec::new();
-        for panel in &self.panels {
-            for line in panel.points().into_iter().flat_map(|points| &points.lines) {
-                for point in &line.points {
-                    let Some(estimate) = point.ratio else { continue };
-                    let x = &panel.x_value(point).text;
-                    let position = match &panel.label {
-                        Some(label) => format!("{x}, {}", label.name),
-                        None => x.clone(),
-                    };
-                    let series = panel.series[line.series].legend.clone();
-                    let bounded = point.ratio_bounded();
-                    let metric = panel.metric.clone();
-                    ratios.push(ListedRatio { series, position, metric, estimate, bounded });
-                }
-            }
-        }
-        ratios
     }
 
     /// The sizes of the baselines, if these differ between systems in the same way in all panels.
@@ -229,8 +188,14 @@ impl Figure {
     }
 
     /// The points of all panels and series.
-    pub fn all_points(&self) -> impl Iterator<Item = &Point> {
-        self.panels.iter().filter_map(Panel::points).flat_map(|points| points.all())
+    pub fn all_points(&self) -> impl Iterator<Item = &Row> {
+        self.panels.iter().flat_map(|panel| &panel.rows).filter(|row| row.place == Place::Point)
+    }
+
+    /// The panels whose numbers are tabulated. Those over the clients have the intervals of both
+    /// coordinates of a load curve.
+    pub fn tabulated_panels(&self) -> &[Panel] {
+        if self.extras.by_clients.is_empty() { &self.panels } else { &self.extras.by_clients }
     }
 
     /// The publication whose measurements stand beside ours, if any.

@@ -1,6 +1,6 @@
 //! The clauses of the footnote below a drawing. The `names` of a figure can replace each.
 
-use super::{Figure, Origin, Plot, Timeline, XKind, break_even};
+use super::{Figure, Origin, Plot, XKind, break_even};
 use crate::format::trials_text;
 use crate::names::event_name;
 use crate::trials::Note;
@@ -13,7 +13,7 @@ pub fn clauses(figure: &Figure) -> Vec<String> {
     let mut parts = marks(figure);
     parts.extend(about_ratios(figure, &origin));
     let panel = figure.first_panel();
-    let has_tail = matches!(panel.plot, Plot::Distributions(_))
+    let has_tail = matches!(panel.plot, Plot::Distributions)
         || panel.points().is_some_and(|points| points.x_kind == XKind::Percentile);
     if origin.simulated && has_tail {
         parts.push("simulated tails are outside the model's range".to_owned());
@@ -39,7 +39,7 @@ pub fn clauses(figure: &Figure) -> Vec<String> {
 pub fn events(figure: &Figure) -> Option<String> {
     let Plot::Timelines(timelines) = &figure.first_panel().plot else { return None };
     let events: Vec<String> = (1..)
-        .zip(Timeline::most_events(timelines))
+        .zip(timelines.most_events())
         .map(|(number, event)| {
             format!("({number}) {}", figure.style.shown(&event_name(&event.name)))
         })

@@ -1,9 +1,10 @@
-//! The data of figures: trials are selected, grouped into series, estimated, and compared with their
-//! baselines.
+//! The data of figures: points are selected from their table, grouped into series, and paired with
+//! their baselines.
 //!
-//! A [`Figure`] has one or more [`Panel`]s, and each panel one [`Plot`]. Plots refer to their series
-//! and to positions on axes by index, so no reader matches a name or a label. Invalid trials are left
-//! out and counted. Simulated trials form series of their own.
+//! A [`Figure`] has one or more [`Panel`]s. All numbers of a panel are its [`Row`]s, and its [`Plot`]
+//! says how they are drawn. Rows refer to their series and to positions on axes by index, so no reader
+//! matches a name or a label. Invalid trials are left out and counted. Simulated trials form series of
+//! their own.
 
 pub mod bounds;
 pub mod break_even;
@@ -16,6 +17,7 @@ pub mod ids;
 mod panel;
 mod plot;
 pub mod published;
+mod row;
 #[cfg(test)]
 pub mod samples;
 #[cfg(test)]
@@ -28,7 +30,5 @@ pub use figure::{Extras, Figure, Split};
 pub use panel::{
     Axis, AxisValue, Baseline, BaselineSize, Mechanism, Origin, Panel, PanelLabel, Series, Source,
 };
-pub use plot::{
-    Cell, Coordinate, Distribution, Event, Line, Plot, Point, Points, Stack, StackedBars, Surface,
-    Timeline, TimelinePoint, XKind,
-};
+pub use plot::{Coordinate, Event, Plot, Points, StackedBars, Surface, Timelines, XKind};
+pub use row::{Line, Pairing, Place, Row, SameRoute, Stack, exactly};

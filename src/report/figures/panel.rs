@@ -1,8 +1,10 @@
 //! A panel of a figure: its series, axes and baseline, and where its numbers come from.
 
-use super::plot::{Plot, Point, Points};
+use super::plot::{Plot, Points};
 use super::published::Publication;
+use super::row::{Line, Place, Row, Stack};
 use crate::names::{Quantity, Setting, legend_name, metric_name, parameter_text, tick_text};
+use crate::points::Point;
 use crate::trials::{Note, ParameterList};
 use distkv_core::types::Code;
 use distkv_experiment::figure::Adjusted;
@@ -12,6 +14,7 @@ use distkv_experiment::quantity::Unit;
 use distkv_experiment::stats::RANGE_BELOW;
 use serde_json::Value;
 use std::collections::{BTreeMap, BTreeSet};
+use std::ops::RangeInclusive;
 
 /// One plot, with all that describes it.
 #[derive(Clone, Debug)]
@@ -32,6 +35,10 @@ pub struct Panel {
     /// The second parameter of a surface.
     pub y_axis: Option<Axis>,
     pub plot: Plot,
+    /// The numbers that are drawn, in that order.
+    pub rows: Vec<Row>,
+    /// The numbers that stand for a whole series in tables and sentences, such as its median.
+    pub summaries: Vec<Row>,
     pub baseline: Option<Baseline>,
     /// The parameters that all its trials have in common, apart from those on its axes.
     pub setup: Vec<Setting>,
@@ -94,8 +101,6 @@ pub struct AxisValue {
 pub struct Baseline {
     /// The name for readers.
     pub name: String,
-    /// The value of a parameter by which the experiment file selects it.
-    pub selector: String,
     /// Empty unless systems have baselines of different sizes.
     pub sizes: Vec<BaselineSize>,
 }
@@ -154,14 +159,44 @@ impl Panel {
         if let Plot::Points(points) = &self.plot { Some(points) } else { None }
     }
 
+    /// The rows by series, unless its plot is of stacked bars.
+    pub fn lines(&self) -> Vec<Line<'_>> {
+        Line::all(&self.rows)
+    }
+
+    /// Its stacked bars by position, then by series; empty for any other plot.
+    pub fn stacks(&self) -> Vec<Stack<'_>> {
+        let bars = self.rows.split_inclusive(|row| row.place == Place::Total);
+        let stacks = bars.filter_map(<[Row]>::split_last);
+        let stacks = stacks.filter(|(total, _)| total.place == Place::Total);
+        stacks.map(|(total, parts)| Stack { parts, total }).collect()
+    }
+
+    /// The values up to which the y axis includes the ends of intervals. One very wide interval must
+    /// not flatten all points, so it runs off the axis instead.
+    pub fn interval_reach(&self) -> RangeInclusive<f64> {
+        const FACTOR: f64 = 1.6;
+        let values = || self.rows.iter().map(|row| row.y.value());
+        values().fold(f64::INFINITY, f64::min) / FACTOR..=values().fold(0.0, f64::max) * FACTOR
+    }
+
+    /// The unit of its rows.
+    pub fn unit(&self) -> Unit {
+        match &self.plot {
+            Plot::Stacked(bars) => bars.quantity.unit,
+            Plot::Surface(_) => Unit::Times,
+            Plot::Points(_) | Plot::Timelines(_) | Plot::Distributions => self.y_quantity().unit,
+        }
+    }
+
     /// The second axis of a panel whose plot is a surface.
     pub fn surface_y_axis(&self) -> &Axis {
         self.y_axis.as_ref().expect("every surface is built with its second axis")
     }
 
-    /// The value that `point` has on the x axis.
-    pub fn x_value(&self, point: &Point) -> &AxisValue {
-        &self.x_axis.values[point.position]
+    /// The value that `row` has on the x axis.
+    pub fn x_value(&self, row: &Row) -> &AxisValue {
+        &self.x_axis.values[row.position]
     }
 
     /// The code at a position of the x axis, such as `3+2` or `5 replicas`, if the series are
@@ -225,12 +260,11 @@ impl Panel {
 
     /// The names in its legend, in order and without the bounds.
     pub fn legend(&self) -> Vec<&str> {
-        let name = |series: usize| self.series[series].legend.as_str();
         match &self.plot {
-            Plot::Points(points) => points.lines.iter().map(|line| name(line.series)).collect(),
+            Plot::Points(_) | Plot::Timelines(_) | Plot::Distributions => {
+                self.lines().iter().map(|line| self.series[line.series].legend.as_str()).collect()
+            }
             Plot::Stacked(bars) => bars.parts.iter().map(String::as_str).collect(),
-            Plot::Timelines(lines) => lines.iter().map(|line| name(line.series)).collect(),
-            Plot::Distributions(lines) => lines.iter().map(|line| name(line.series)).collect(),
             Plot::Surface(_) => Vec::new(),
         }
     }
@@ -300,6 +334,11 @@ impl Origin {
     /// True if that holds for some points, but not for all.
     pub const fn has_some_ranges(&self) -> bool {
         self.trials_min < RANGE_BELOW && !self.has_only_ranges()
+    }
+
+    /// True if `point` is plotted.
+    pub fn has(&self, point: &Point<'_>) -> bool {
+        point.trials.iter().any(|trial| self.trial_ids.contains(&trial.result().id))
     }
 
     /// The common origin of two panels.

@@ -1,6 +1,7 @@
 //! Made-up trials and their figures, for the tests of this layer and those above it.
 
 use super::{Figure, build_all};
+use crate::points::PointTable;
 use crate::trials::Trial;
 use distkv_experiment::quantity::CLIENTS_COUNT;
 use distkv_experiment::sample::sample;
@@ -8,7 +9,7 @@ use distkv_experiment::{Experiment, TrialResult, WorkloadSource};
 use std::path::{Path, PathBuf};
 
 pub fn figures_of(experiments: &[Experiment], results: &[TrialResult]) -> Vec<Figure> {
-    build_all(experiments, &Trial::from_results(results)).unwrap()
+    build_all(experiments, &PointTable::new(&Trial::from_results(results))).unwrap()
 }
 
 /// Some built-in experiments, and their figures from one made-up trial of each point.
@@ -111,6 +112,6 @@ pub fn load_curve() -> Figure {
         }
         trials.push(Trial::new(result));
     }
-    let figures = build_all(&experiments, &trials).unwrap();
+    let figures = build_all(&experiments, &PointTable::new(&trials)).unwrap();
     figures.into_iter().find(Figure::is_load_curve).unwrap()
 }

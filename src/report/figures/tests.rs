@@ -3,6 +3,7 @@
 use super::samples::{add_third_repeat, experiment, figure, figures_of, results};
 use super::*;
 use crate::names::parameter_text;
+use crate::points::PointTable;
 use crate::trials::{Note, Trial};
 use distkv_experiment::sample::sample;
 use distkv_experiment::{Experiment, StoredLatency, TrialResult, quantity, remarks};
@@ -19,10 +20,11 @@ fn invalidate(result: &mut TrialResult) {
 }
 
 /// The points of the series with this policy.
-fn points<'a>(panel: &'a Panel, policy: &str) -> &'a [Point] {
-    let has_policy =
-        |line: &&Line| panel.series[line.series].parameters.get("policy") == Some(&json!(policy));
-    &panel.points().unwrap().lines.iter().find(has_policy).unwrap().points
+fn points<'a>(panel: &'a Panel, policy: &str) -> &'a [Row] {
+    let has_policy = |line: &Line<'_>| {
+        panel.series[line.series].parameters.get("policy") == Some(&json!(policy))
+    };
+    panel.lines().into_iter().find(has_policy).unwrap().rows
 }
 
 #[test]
@@ -56,9 +58,8 @@ fn a_missing_cell_of_a_surface_is_named_by_both_axes() {
     let figure = figure(&experiment(SURFACE), &results);
     assert_eq!(figure.missing_points(), ["EC 3+2 at 1 KiB values and 100 Mbit/s"]);
     assert_eq!(figure.invalid_count(), 2);
-    let Plot::Surface(surface) = &figure.first_panel().plot else { panic!("{figure:?}") };
-    assert!(surface.cell(0, 1).is_none());
-    assert_eq!(surface.cells.len(), 3);
+    let cells = figure.first_panel().rows.iter().map(|row| (row.position, row.y_position()));
+    assert!(cells.eq([(0, 0), (1, 0), (1, 1)]));
 }
 
 #[test]
@@ -106,7 +107,7 @@ fn what_was_not_served_is_hollow_and_what_disturbed_a_trial_is_noted() {
     let points = points(figure.first_panel(), "craft");
     let election = Note::from_key(remarks::ELECTION);
     let unidentified = Note::from_key("limit not identified");
-    assert!(points.iter().map(|point| point.is_hollow).eq([true, true, false]));
+    assert!(points.iter().map(Row::is_hollow).eq([true, true, false]));
     assert_eq!(points[0].notes, [Note::ERRORS, Note::NOT_JUDGED]);
     assert_eq!(points[1].notes, [Note::NOT_JUDGED, Note::NOT_STARTED, unidentified]);
     assert_eq!(points[2].notes, [Note::NOT_JUDGED, election, unidentified]);
@@ -125,10 +126,10 @@ fn the_latency_under_overload_is_hollow_and_has_no_ratio() {
     }
     let figure = figure(&experiment("x = 'value_bytes'\ny = 'put_p50'"), &results);
     let replicated = points(figure.first_panel(), "replicate");
-    assert!(replicated.iter().map(|point| point.is_hollow).eq([false, true]));
+    assert!(replicated.iter().map(Row::is_hollow).eq([false, true]));
     assert!(replicated[1].has(Note::BEHIND));
     let coded = points(figure.first_panel(), "craft");
-    assert!(coded.iter().all(|point| !point.is_hollow));
+    assert!(coded.iter().all(|point| !point.is_hollow()));
     let have_ratios = coded.iter().map(|point| point.ratio.is_some());
     assert!(have_ratios.eq([true, false]), "the queue's length is no property of the store");
 }
@@ -167,7 +168,7 @@ fn an_interval_of_capacities_includes_the_bracket_of_each_search() {
         assert!(is_near(y.low.unwrap(), held) && is_near(y.high.unwrap(), held * 1.04), "{y:?}");
     }
     // Both capacities of a ratio may be off.
-    let ratio = points(figure.first_panel(), "craft")[0].ratio.unwrap();
+    let ratio = points(figure.first_panel(), "craft")[0].ratio.unwrap().estimate;
     assert!(is_near(ratio.median, 2.0) && is_near(ratio.high.unwrap(), 2.0 * 1.04), "{ratio:?}");
 }
 
@@ -234,7 +235,7 @@ fn two_trials_of_one_point_and_repeat_are_refused() {
     other.id = other.trial.id();
     results.push(other);
     let experiments = [experiment("x = 'value_bytes'\ny = 'throughput'")];
-    let built = build_all(&experiments, &Trial::from_results(&results));
+    let built = build_all(&experiments, &PointTable::new(&Trial::from_results(&results)));
     let Err(FigureError::Mixed { one, other, .. }) = built else { panic!("{built:?}") };
     assert_eq!([one, other], [results[0].id.clone(), results[4].id.clone()]);
 }

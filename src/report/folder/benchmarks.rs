@@ -5,6 +5,7 @@ use crate::figures::build_all;
 use crate::format::capitalised;
 use crate::model::FigureReport;
 use crate::output::{figure_files, terminal};
+use crate::points::PointTable;
 use crate::trials::Trial;
 use distkv_bench::{BenchReport, Measurement, Phase, PhaseReport};
 use distkv_experiment::quantity::{OPERATION_KINDS, TRACE_DIFFERENCES};
@@ -48,7 +49,7 @@ pub fn draw_benchmarks(
             trials.push(trial);
         }
     }
-    let mut figures = build_all(&[experiment(&trials)?], &trials)?;
+    let mut figures = build_all(&[experiment(&trials)?], &PointTable::new(&trials))?;
     // The files say nothing of the store's setup, so the captions must not.
     for panel in figures.iter_mut().flat_map(|figure| &mut figure.panels) {
         panel.setup.clear();

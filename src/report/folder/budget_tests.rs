@@ -3,7 +3,9 @@
 use super::*;
 use crate::analysis::predictions::Outcome;
 use crate::analysis::predictions::claims_json::{self, Verdict};
+use crate::figures::build_all;
 use crate::model::{FigureReport, Report};
+use crate::points::PointTable;
 use distkv_bench::CancelFlag;
 use distkv_core::rng::Rng;
 use distkv_experiment::sample::sample;
@@ -373,12 +375,13 @@ fn committed_runs_keep_their_verdicts_and_have_short_answers() {
         let before = stored_verdicts(&dir);
         let now = stored_verdicts(out.path());
         assert!(before.is_subset(&now), "{name}: {:?}", before.difference(&now));
-        let figures = folder.figures(&folder.definitions.experiments).unwrap();
+        let points = &PointTable::new(&folder.trials);
+        let figures = build_all(&folder.definitions.experiments, points).unwrap();
         let check = |report: &Report<'_>| {
             assert_short_answers(name, report);
             Ok(())
         };
-        folder.with_report(&FigureReport::for_all(&figures), &[], check).unwrap();
+        folder.with_report(points, &FigureReport::for_all(&figures), &[], check).unwrap();
     }
 }
 

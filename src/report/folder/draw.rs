@@ -7,6 +7,7 @@ use crate::figures::{Figure, build_all, ids};
 use crate::model::{FigureReport, Report, Run, RunState};
 use crate::output::latex::{appendix, chapter, paper};
 use crate::output::{configurations, figure_files, hlog, html, results_json, summary, terminal};
+use crate::points::PointTable;
 use crate::render::plot::Theme;
 use crate::trials::Trial;
 use distkv_experiment::atomic_file::write_generated;
@@ -91,16 +92,17 @@ impl RunFolder<'_> {
         if wanted.out.is_none() && !out.join("claims.json").exists() {
             self.decide()?;
         }
+        let points = &PointTable::new(&self.trials);
         let experiments = self.asked_experiments();
-        let figures = self.figures(&experiments)?;
+        let figures = build_all(&experiments, points)?;
         let theme = wanted.theme(&figures, &self.definitions.experiments);
         self.write_figures(out, &figures, &theme)?;
-        let problems = self.problems(&experiments);
+        let problems = diagnostics::find_problems(&experiments, points);
         self.note_problems(problems.iter().filter(|problem| self.is_expected(problem, &figures)));
         let figure_reports = FigureReport::for_all(&figures);
         let mut places = self.write_extras(out, wanted, &figure_reports, &theme)?;
         trials_csv::write(out, self.trials.iter().map(Trial::result))?;
-        self.with_run(&figure_reports, &problems, |run| {
+        self.with_run(points, &figure_reports, &problems, |run| {
             let report = &Report::new(run);
             // The page and `results.json` describe the experiments as their files define them. The
             // terminal, the summary and the tables consider only the figures that were asked for.
@@ -139,14 +141,15 @@ impl RunFolder<'_> {
         if wanted.has_new_figures() {
             experiments = self.with_new_figures(experiments, wanted)?;
         }
-        let mut figures = self.figures(&experiments)?;
+        let points = &PointTable::new(&self.trials);
+        let mut figures = build_all(&experiments, points)?;
         figures.retain(|figure| selection::is_named(figure, &wanted.only));
         // A part of the figures keeps the styles of the whole.
-        let whole = self.figures(&self.asked_experiments()).ok();
+        let whole = build_all(&self.asked_experiments(), points).ok();
         let mut theme = wanted.theme(whole.as_ref().unwrap_or(&figures), defined);
         theme.add_figures(&figures, defined);
         self.write_figures(out, &figures, &theme)?;
-        self.note_problems(&self.problems(&experiments));
+        self.note_problems(&diagnostics::find_problems(&experiments, points));
         if figures.is_empty() && wanted.has_new_figures() {
             return Err(FolderError::UnmeasuredMetric);
         }
@@ -162,9 +165,10 @@ impl RunFolder<'_> {
     /// Writes `results.json` and the page of a run that is in progress.
     pub(super) fn draw_progress(&self) -> Result<(), FolderError> {
         // The numbers are written even if a figure cannot be built.
-        let built = self.figures(&self.asked_experiments());
+        let points = &PointTable::new(&self.trials);
+        let built = build_all(&self.asked_experiments(), points);
         let figures = built.as_deref().unwrap_or_default();
-        self.with_report(&FigureReport::for_all(figures), &[], |report| {
+        self.with_report(points, &FigureReport::for_all(figures), &[], |report| {
             results_json::write(self.dir, report)?;
             if built.is_ok() {
                 self.write_page(self.dir, report, figures)?;
@@ -176,16 +180,18 @@ impl RunFolder<'_> {
     /// Computes the report with the stored verdicts, and passes it to `write`.
     pub(super) fn with_report<T>(
         &self,
+        points: &PointTable<'_>,
         figures: &[FigureReport<'_>],
         problems: &[FigureProblem],
         write: impl FnOnce(&Report<'_>) -> Result<T, FolderError>,
     ) -> Result<T, FolderError> {
-        self.with_run(figures, problems, |run| write(&Report::new(run)))
+        self.with_run(points, figures, problems, |run| write(&Report::new(run)))
     }
 
     /// Reads the stored verdicts and the state, and passes all that a report needs to `write`.
     fn with_run<T>(
         &self,
+        points: &PointTable<'_>,
         figures: &[FigureReport<'_>],
         problems: &[FigureProblem],
         write: impl FnOnce(Run<'_>) -> Result<T, FolderError>,
@@ -199,6 +205,7 @@ impl RunFolder<'_> {
             claims: &self.definitions.claims,
             prices: &self.definitions.prices,
             trials: &self.trials,
+            points,
             set_aside: &self.set_aside,
             figures,
             problems,
@@ -213,10 +220,6 @@ impl RunFolder<'_> {
         let mut experiments = self.definitions.experiments.clone();
         self.efforts.keep_wanted_figures(&mut experiments);
         experiments
-    }
-
-    pub(super) fn figures(&self, experiments: &[Experiment]) -> Result<Vec<Figure>, FolderError> {
-        Ok(build_all(experiments, &self.trials)?)
     }
 
     /// Those of the `chosen` experiments that can show what is `wanted`, with the figures for it.
@@ -286,10 +289,6 @@ impl RunFolder<'_> {
         figures: &[Figure],
     ) -> Result<PathBuf, FolderError> {
         Ok(html::write(out, report, &Theme::new(figures, &self.definitions.experiments))?)
-    }
-
-    fn problems(&self, experiments: &[Experiment]) -> Vec<FigureProblem> {
-        diagnostics::find_problems(experiments, &self.trials)
     }
 
     fn note_problems<'p>(&self, problems: impl IntoIterator<Item = &'p FigureProblem>) {

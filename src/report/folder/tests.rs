@@ -251,7 +251,11 @@ fn an_experiment_that_no_file_defines_gets_default_figures_and_keeps_its_verdict
     let row = r#"[{"id": "T1", "experiment": "E1", "verdict": "holds", "ratio": 2.5}]"#;
     std::fs::write(run.path().join("claims.json"), row).unwrap();
     let folder = RunFolder::read(run.path(), None, |_| true, &|_| ()).unwrap();
-    let figures = folder.figures(&folder.asked_experiments()).unwrap();
+    let figures = crate::figures::build_all(
+        &folder.asked_experiments(),
+        &crate::points::PointTable::new(&folder.trials),
+    )
+    .unwrap();
     assert!(figures.iter().any(|figure| figure.id == "e1-throughput"));
     folder.decide().unwrap();
     let kept = verdicts::read_predictions(run.path()).unwrap();

@@ -4,6 +4,7 @@
 use super::LiveReport;
 use crate::analysis::predictions::{FurtherPairs, decide};
 use crate::figures::plotted_estimates;
+use crate::points::PointTable;
 use crate::statistics::sequential::gain;
 use crate::trials::Trial;
 use distkv_experiment::figure::FigureSpec;
@@ -56,11 +57,12 @@ impl LiveReport<'_> {
     }
 
     fn wishes_of_figures(&self, experiment: &Experiment, trials: &[Trial]) -> Vec<Wish> {
-        let trials: Vec<&Trial> = trials.iter().collect();
+        let table = PointTable::new(trials);
+        let points = table.of(&experiment.id);
         let precision = self.plan.request.wanted_precision();
         let mut wishes = Vec::new();
         for spec in self.figures_to_narrow(experiment) {
-            for (point, estimate) in plotted_estimates(experiment, spec, &trials) {
+            for (point, estimate) in plotted_estimates(experiment, spec, &points) {
                 if let Some(gain) = gain(&estimate, precision) {
                     wishes.push(Wish::Narrower { point: Box::new(point.clone()), gain });
                 }

@@ -3,7 +3,7 @@
 use super::experiment::measured;
 use super::{CLAIM_REPEATS, ExperimentReport, Given, Run, option_value};
 use crate::figures::Figure;
-use crate::trials::Trial;
+use crate::points::Point;
 use distkv_experiment::folder::DEFAULT_EXPERIMENTS_DIR;
 use distkv_experiment::{Experiment, PROFILES, kept, sets_repeats};
 use distkv_store::system::quoting::shell_word;
@@ -33,16 +33,16 @@ pub(super) fn for_figure(run: &str, experiment: &ExperimentReport<'_>, figure: &
     reproduce(&options, &second_folder(run))
 }
 
-/// The options of `experiment`, with as many repeats as its `trials` have. `run.json` has only the
+/// The options of `experiment`, with as many repeats as its `points` have. `run.json` has only the
 /// options of the last call.
 pub(super) fn options_with_repeats(
     run: &Run<'_>,
     experiment: &Experiment,
     profile: Option<&'static str>,
-    trials: &[&Trial],
+    points: &[&Point<'_>],
 ) -> Vec<Given> {
     let mut options = common_options(run, &[Measured { experiment, profile }]);
-    if let Some(repeats) = repeats(run, experiment, trials) {
+    if let Some(repeats) = repeats(run, experiment, points) {
         options.retain(|(name, value)| {
             let gives_repeats = name == CLAIM_REPEATS || name == "--set" && sets_repeats(value);
             !gives_repeats
@@ -54,22 +54,17 @@ pub(super) fn options_with_repeats(
 
 /// `repeats` for all points, and `--claim-repeats` for those that decide predictions. None if more
 /// trials are to come, or if the runner chooses their number.
-fn repeats(run: &Run<'_>, experiment: &Experiment, trials: &[&Trial]) -> Option<Vec<Given>> {
+fn repeats(run: &Run<'_>, experiment: &Experiment, points: &[&Point<'_>]) -> Option<Vec<Given>> {
     if run.state.is_in_progress(&experiment.id) || run.efforts.precision(&experiment.id).is_some() {
         return None;
     }
     // Experiments with overrides decide no prediction.
     let decides = experiment.overridden.is_empty();
-    let mut counts: BTreeMap<&str, u32> = BTreeMap::new();
-    let mut for_predictions = 0;
-    for trial in trials {
-        let count = counts.entry(trial.point_key()).or_default();
-        *count = (*count).max(trial.repeat() + 1);
-        if decides && run.claims.need(&trial.result().trial) {
-            for_predictions = for_predictions.max(trial.repeat() + 1);
-        }
-    }
-    let least = counts.into_values().min()?;
+    let count = |point: &&Point<'_>| point.all_trials().map(|trial| trial.repeat() + 1).max();
+    let is_needed = |point: &&&Point<'_>| run.claims.need(&point.first_trial().result().trial);
+    let needed = points.iter().filter(|point| decides && is_needed(point));
+    let for_predictions = needed.filter_map(count).max().unwrap_or(0);
+    let least = points.iter().filter_map(count).min()?;
     let mut options = vec![given("--set", format!("repeats={least}"))];
     if for_predictions > least {
         options.push(given(CLAIM_REPEATS, for_predictions));

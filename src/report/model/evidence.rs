@@ -3,7 +3,8 @@
 use super::Run;
 use crate::analysis::predictions::{Claim, Prediction};
 use crate::figures::{Figure, Panel, Plot, XKind};
-use crate::trials::{Trial, peak_metric};
+use crate::points::{Point, PointTable};
+use crate::trials::peak_metric;
 use distkv_experiment::has_values;
 use distkv_experiment::metric::Metric;
 
@@ -35,7 +36,7 @@ pub(super) fn figures_of_predictions<'a>(run: &Run<'a>) -> Vec<Option<Supporting
             claim.is_named(&prediction.name) && claim.experiment == prediction.experiment
         });
         let named = named_figure(&figures, prediction);
-        supporting.push(named.or_else(|| best_figure(&figures, claim?, run.trials)));
+        supporting.push(named.or_else(|| best_figure(&figures, claim?, run.points)));
     }
     supporting
 }
@@ -55,28 +56,27 @@ fn named_figure<'a>(
 fn best_figure<'a>(
     figures: &[&'a Figure],
     claim: &Claim,
-    trials: &[Trial],
+    table: &PointTable<'_>,
 ) -> Option<SupportingFigure<'a>> {
-    let mut points: Vec<Vec<&Trial>> = Vec::new();
+    let mut sides = Vec::new();
     for side in claim.sides() {
-        let of_experiment = trials.iter().filter(|trial| trial.experiment() == claim.experiment);
-        points.push(of_experiment.filter(|trial| has_values(trial.values(), &side)).collect());
+        let mut points = table.of(&claim.experiment);
+        points.retain(|point| has_values(point.values(), &side));
+        sides.push(points);
     }
     let of_experiment = figures.iter().filter(|figure| figure.experiment == claim.experiment);
     let candidates = of_experiment.filter_map(|&figure| {
         let views: Option<Vec<View>> =
-            points.iter().map(|trials| view_of_trials(figure, &claim.metric, trials)).collect();
+            sides.iter().map(|points| view_of_points(figure, &claim.metric, points)).collect();
         Some(SupportingFigure { figure, view: views?.into_iter().max()? })
     });
     candidates.min_by_key(|candidate| (candidate.view, !candidate.figure.style.paper))
 }
 
-/// The best view of `metric` among the panels that plot any of `trials`.
-fn view_of_trials(figure: &Figure, metric: &Metric, trials: &[&Trial]) -> Option<View> {
-    let plots_trials = |panel: &&Panel| {
-        trials.iter().any(|trial| panel.origin.trial_ids.contains(&trial.result().id))
-    };
-    figure.panels.iter().filter(plots_trials).filter_map(|panel| view(panel, metric)).min()
+/// The best view of `metric` among the panels that plot any of `points`.
+fn view_of_points(figure: &Figure, metric: &Metric, points: &[&Point<'_>]) -> Option<View> {
+    let has_points = |panel: &&Panel| points.iter().any(|point| panel.origin.has(point));
+    figure.panels.iter().filter(has_points).filter_map(|panel| view(panel, metric)).min()
 }
 
 fn view(panel: &Panel, metric: &Metric) -> Option<View> {
@@ -90,7 +90,7 @@ fn view(panel: &Panel, metric: &Metric) -> Option<View> {
             return Some(View::Peak);
         }
         Plot::Points(_) | Plot::Stacked(_) => false,
-        Plot::Distributions(_) => is_same_metric || is_same_operation,
+        Plot::Distributions => is_same_metric || is_same_operation,
         Plot::Timelines(_) => is_same_metric,
         // A map plots one series and its baseline, even if its trials have further series.
         Plot::Surface(_) => is_same_metric && panel.series.len() <= 2,
@@ -103,6 +103,7 @@ mod tests {
     use super::*;
     use crate::analysis::predictions::Claims;
     use crate::figures::samples::{experiment, figures_of, results};
+    use crate::trials::Trial;
 
     /// The figure for a prediction about `metric` at a bandwidth. The figure `x` plots throughput at
     /// 50 Mbit/s, `fast` at 200 Mbit/s, and `cdf` the distribution of latency at 200 Mbit/s.
@@ -122,7 +123,8 @@ mod tests {
         );
         let claims = Claims::parse("claims.toml", &claim).unwrap();
         let figures: Vec<&Figure> = figures.iter().collect();
-        let best = best_figure(&figures, &claims.claims[0], &Trial::from_results(&results))?;
+        let trials = Trial::from_results(&results);
+        let best = best_figure(&figures, &claims.claims[0], &PointTable::new(&trials))?;
         Some((best.figure.id.clone(), best.view))
     }
 

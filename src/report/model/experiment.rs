@@ -4,18 +4,17 @@ use super::{FigureReport, Given, Run, commands};
 use crate::analysis::configurations::Configurations;
 use crate::analysis::contrast::Contrasts;
 use crate::analysis::figure::FigureAnalysis;
-use crate::analysis::point::PointSummary;
 use crate::analysis::predictions::Prediction;
 use crate::figures::diagnostics::FigureProblem;
 use crate::figures::{build_metric_panels, ids};
 use crate::format::table::Table;
+use crate::points::Point;
 use crate::text::answer::{AnswerText, Evidence, answer};
 use crate::text::configurations::ConfigurationTable;
 use crate::text::costs::cost_table;
 use crate::text::{environment, predictions};
 use crate::trials::Trial;
 use distkv_experiment::{Experiment, PROFILES};
-use std::collections::BTreeSet;
 
 pub struct ExperimentReport<'a> {
     pub experiment: &'a Experiment,
@@ -34,12 +33,10 @@ pub struct ExperimentReport<'a> {
     pub given_profile: Option<&'a str>,
     /// The options that give it the trials and the repeats that it has.
     pub options: Vec<Given>,
-    pub points: Vec<PointSummary<'a>>,
+    pub points: Vec<&'a Point<'a>>,
     /// Its main figures come first. The answer is about the very first.
     pub figures: Vec<&'a FigureReport<'a>>,
     pub problems: Vec<&'a FigureProblem>,
-    /// The ratios between its systems and their baselines, in its table or else its main figure.
-    pub contrasts: Contrasts,
     pub answer: AnswerText,
     /// Its table of configurations, if its file asks for one.
     pub configurations: Option<ConfigurationTable>,
@@ -51,9 +48,7 @@ pub struct ExperimentReport<'a> {
 impl<'a> ExperimentReport<'a> {
     pub(super) fn new(run: &Run<'a>, experiment: &'a Experiment) -> Self {
         let id = experiment.id.as_str();
-        let trials: Vec<&Trial> =
-            run.trials.iter().filter(|trial| trial.experiment() == id).collect();
-        let points = PointSummary::for_experiment(experiment, &trials);
+        let points = run.points.of(id);
         let figures = main_figures_first(run.figures, id);
         let predictions: Vec<&Prediction> = run
             .predictions
@@ -61,21 +56,19 @@ impl<'a> ExperimentReport<'a> {
             .filter(|prediction| !prediction.is_check && prediction.experiment == id)
             .collect();
         let Tabulated { configurations, sweep_contrasts } =
-            Tabulated::new(run, experiment, &points, &trials);
+            Tabulated::new(run, experiment, &points);
         let sweep_table = if sweep_contrasts.is_some() { configurations.as_ref() } else { None };
         let analyses: Vec<&FigureAnalysis<'_>> =
             figures.iter().map(|report| &report.analysis).collect();
-        let mut contrasts = Contrasts::default();
         let answer = if let Some(main) = analyses.first() {
-            contrasts = sweep_contrasts.unwrap_or_else(|| {
-                Contrasts::from_main_figure(&main.datasets[0], experiment, &trials)
-            });
-            let (figures, trials, contrasts) = (&analyses, &trials, &contrasts);
-            answer(Evidence { experiment, figures, trials, contrasts, sweep_table })
+            let contrasts =
+                sweep_contrasts.unwrap_or_else(|| Contrasts::from_figure(&main.datasets[0]));
+            let (figures, points, contrasts) = (&analyses, &points, &contrasts);
+            answer(Evidence { experiment, figures, points, contrasts, sweep_table })
         } else {
             answer_from_predictions(&predictions)
         };
-        let profile = narrowest_profile(run, experiment, &trials);
+        let profile = narrowest_profile(run, experiment, &points);
         // Several profiles can have the same points, so the one that the user gave counts. But
         // `quick` may have run last in a folder that also holds the points of a wider profile.
         let given_profile = run.state.option(id, "--profile").filter(|name| *name != PROFILES[0]);
@@ -83,27 +76,26 @@ impl<'a> ExperimentReport<'a> {
             experiment,
             question: experiment.question.as_deref(),
             headline: experiment.headline,
-            trial_count: trials.len(),
-            invalid_count: trials.iter().filter(|trial| !trial.is_valid()).count(),
+            trial_count: points.iter().flat_map(|point| point.all_trials()).count(),
+            invalid_count: points.iter().map(|point| point.invalid.len()).sum(),
             repeated_count: run.set_aside.iter().filter(|trial| trial.experiment() == id).count(),
             seconds: run.efforts.0.get(id).map(|effort| effort.seconds),
             profile,
             given_profile,
-            options: commands::options_with_repeats(run, experiment, profile, &trials),
+            options: commands::options_with_repeats(run, experiment, profile, &points),
             costs: cost_table(experiment, &points, run.prices),
             points,
             figures,
             problems: run.problems.iter().filter(|problem| problem.experiment == id).collect(),
-            contrasts,
             answer,
             configurations,
             predictions,
         }
     }
 
-    /// True if there is a sentence or a table to show.
+    /// True if there is a sentence to show.
     pub const fn has_answer(&self) -> bool {
-        !self.answer.sentences.is_empty() || !self.contrasts.systems.is_empty()
+        !self.answer.sentences.is_empty()
     }
 
     /// Its question, or else its id and title.
@@ -154,14 +146,9 @@ struct Tabulated {
 }
 
 impl Tabulated {
-    fn new(
-        run: &Run<'_>,
-        experiment: &Experiment,
-        points: &[PointSummary<'_>],
-        trials: &[&Trial],
-    ) -> Self {
+    fn new(run: &Run<'_>, experiment: &Experiment, points: &[&Point<'_>]) -> Self {
         let Some(disks) = experiment.disks else {
-            let configurations = table_of_panels(experiment, trials);
+            let configurations = table_of_panels(experiment, points);
             return Self { configurations, sweep_contrasts: None };
         };
         let Some(rows) = Configurations::new(experiment, points, disks, run.prices) else {
@@ -169,15 +156,18 @@ impl Tabulated {
         };
         Self {
             configurations: Some(ConfigurationTable::new(&rows, disks, run.prices)),
-            sweep_contrasts: experiment.answers.is_empty().then(|| Contrasts::from_rows(&rows)),
+            sweep_contrasts: experiment
+                .answers
+                .is_empty()
+                .then(|| Contrasts::from_configurations(&rows)),
         }
     }
 }
 
-fn table_of_panels(experiment: &Experiment, trials: &[&Trial]) -> Option<ConfigurationTable> {
+fn table_of_panels(experiment: &Experiment, points: &[&Point<'_>]) -> Option<ConfigurationTable> {
     let spec = experiment.figures.iter().find(|spec| !spec.panels.is_empty())?;
     // The table does not depend on which figures the report shows.
-    let figure = build_metric_panels(experiment, spec, trials)?;
+    let figure = build_metric_panels(experiment, spec, points)?;
     ConfigurationTable::from_panels(&figure, &spec.panels)
 }
 
@@ -191,18 +181,17 @@ fn answer_from_predictions(predictions: &[&Prediction]) -> AnswerText {
     answer
 }
 
-/// The first profile whose points include all of these trials; seeds are ignored.
+/// The first profile that has all of these `points`.
 fn narrowest_profile(
     run: &Run<'_>,
     experiment: &Experiment,
-    trials: &[&Trial],
+    points: &[&Point<'_>],
 ) -> Option<&'static str> {
-    if trials.is_empty() {
+    if points.is_empty() {
         return Some(PROFILES[0]);
     }
-    let measured: BTreeSet<&str> = trials.iter().map(|trial| trial.point_key()).collect();
     PROFILES.into_iter().find(|profile| {
         let planned = experiment.points_under(profile, run.workloads);
-        measured.iter().all(|point| planned.contains(*point))
+        points.iter().all(|point| planned.contains(point.first_trial().point_key()))
     })
 }

@@ -20,6 +20,7 @@ use crate::analysis::quality::Quality;
 use crate::figures::Figure;
 use crate::figures::diagnostics::FigureProblem;
 use crate::format::table::Field;
+use crate::points::PointTable;
 use crate::text::caption::{Caption, full_method, shared_setup};
 use crate::text::ratios;
 use crate::trials::Trial;
@@ -39,6 +40,8 @@ pub struct Run<'a> {
     pub prices: &'a Prices,
     /// All trials, including invalid ones.
     pub trials: &'a [Trial],
+    /// The table of the points of these trials.
+    pub points: &'a PointTable<'a>,
     /// The invalid trials that were repeated.
     pub set_aside: &'a [Trial],
     pub figures: &'a [FigureReport<'a>],
@@ -102,7 +105,7 @@ impl<'a> Report<'a> {
             predictions: run.predictions,
             figures_of_predictions: evidence::figures_of_predictions(&run),
             invalid_trials: run.trials.iter().filter(|trial| !trial.is_valid()).collect(),
-            quality: Quality::new(run.trials),
+            quality: Quality::new(run.trials, run.points),
             environment: Environment::new(run.trials),
             prices: run.prices,
             unfinished: run.state.unfinished.as_ref(),

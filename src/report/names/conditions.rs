@@ -82,10 +82,14 @@ pub fn tick_text(key: &str, value: &Value, text: &str) -> String {
 
 /// The value of `key` as figures name it among the `others` that are shown. A workload goes without
 /// its folder, unless that is needed to tell it from another.
-pub fn shown_value(key: &str, value: &Value, others: &[Value]) -> Value {
+pub fn shown_value<'a>(
+    key: &str,
+    value: &Value,
+    others: impl IntoIterator<Item = &'a Value>,
+) -> Value {
     if key == "workload"
         && let Some(name) = workload_name(value)
-        && others.iter().all(|other| other == value || workload_name(other) != Some(name))
+        && others.into_iter().all(|other| other == value || workload_name(other) != Some(name))
     {
         return name.into();
     }

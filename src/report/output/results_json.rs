@@ -1,13 +1,17 @@
 //! `results.json`: every point of a run with its numbers, in a form that needs no library to read.
 //!
-//! The structs here are its format: their fields are its keys, in order. The summary of a
-//! point documents what the numbers mean.
+//! The structs here are its format: their fields are its keys, in order. The table of
+//! points documents what the numbers mean.
 
-use crate::analysis::point::{self, LoadStep, PointSummary, PooledLatency};
 use crate::model::Report;
+use crate::names::metric_column;
+use crate::points::{self, PooledLatency};
 use crate::trials::{Note, ParameterValues};
 use distkv_experiment::Experiment;
 use distkv_experiment::atomic_file::{ResultError, write_generated};
+use distkv_experiment::metric::Metric;
+use distkv_experiment::panel::Content;
+use distkv_experiment::quantity::{ALL_KINDS, OPERATION_KINDS};
 use distkv_experiment::stats::Estimate;
 use serde::Serialize;
 use std::collections::BTreeMap;
@@ -31,7 +35,7 @@ struct Point<'a> {
     storage_overhead: Option<Number>,
     storage_overhead_passing: Option<Number>,
     latency: BTreeMap<&'static str, Latency>,
-    metrics: BTreeMap<&'a str, Number>,
+    metrics: BTreeMap<String, Number>,
 }
 
 #[derive(Serialize)]
@@ -94,57 +98,55 @@ struct Bucket {
 
 /// Writes the file into `out`, and returns its path.
 pub fn write(out: &Path, report: &Report<'_>) -> Result<PathBuf, ResultError> {
-    let experiments =
-        report.experiments.iter().map(|results| (results.experiment, results.points.as_slice()));
+    let experiments = report.experiments.iter();
+    let points = experiments.flat_map(|results| {
+        results.points.iter().map(|point| Point::new(results.experiment, point))
+    });
     let path = out.join("results.json");
-    write_generated(&path, text(experiments).as_bytes())?;
+    write_generated(&path, text(points).as_bytes())?;
     Ok(path)
 }
 
 /// The text of the file, with one point on each line.
-fn text<'a>(experiments: impl Iterator<Item = (&'a Experiment, &'a [PointSummary<'a>])>) -> String {
-    let mut lines = Vec::new();
-    for (experiment, points) in experiments {
-        for summary in points {
-            let point = Point::new(experiment, summary);
-            lines.push(serde_json::to_string(&point).expect("all keys are strings"));
-        }
-    }
+fn text<'a>(points: impl Iterator<Item = Point<'a>>) -> String {
+    let line = |point| serde_json::to_string(&point).expect("all keys are strings");
+    let lines: Vec<String> = points.map(line).collect();
     format!("{{\"format\": {FORMAT}, \"points\": [\n{}\n]}}\n", lines.join(",\n"))
 }
 
 impl<'a> Point<'a> {
-    fn new(experiment: &'a Experiment, summary: &'a PointSummary<'_>) -> Self {
-        let mut parameters = summary.figure_values().clone();
+    fn new(experiment: &'a Experiment, point: &points::Point<'_>) -> Self {
+        let mut parameters = point.first_trial().figure_values().clone();
         parameters.retain(|key, _| !["seed", "costs", "copies"].contains(&key.as_str()));
-        let mut notes = keys(&summary.notes);
-        if summary.storage.is_before_failures {
+        let storage = point.storage();
+        let mut notes = keys(point.notes());
+        if storage.is_before_failures {
             notes.insert(0, Note::STORED_BEFORE_FAILURES.key());
         }
-        let latencies = summary.pooled_latencies.iter();
-        let metrics = summary.further_metrics.iter();
+        let latency = |kind| Some((kind, Latency::from(&PooledLatency::new(point, kind)?)));
+        let number = |metric| Some((metric_column(metric), point.estimate(metric)?.into()));
         Self {
             experiment: experiment.name(),
             experiment_id: &experiment.id,
             parameters,
-            simulated: summary.is_simulated(),
-            trials: summary.trials.len(),
-            invalid_trials: summary.invalid_count,
+            simulated: point.is_simulated(),
+            trials: point.trials.len(),
+            invalid_trials: point.invalid.len(),
             notes,
-            throughput_ops_per_s: summary.throughput.map(Number::from),
-            operations: summary.operations.map(Operations::from),
-            peak: summary.peak.as_ref().map(Peak::from),
-            load_curve: summary.load_curve.iter().map(Step::from).collect(),
-            storage_overhead: summary.storage.overhead.map(Number::from),
-            storage_overhead_passing: summary.storage.transient_overhead.map(Number::from),
-            latency: latencies.map(|(&kind, latency)| (kind, latency.into())).collect(),
-            metrics: metrics.map(|(name, &estimate)| (name.as_str(), estimate.into())).collect(),
+            throughput_ops_per_s: point.throughput().map(Number::from),
+            operations: points::Operations::from_trials(&point.trials).map(Operations::from),
+            peak: point.peak().map(Peak::from),
+            load_curve: point.load_curve().iter().filter_map(Step::new).collect(),
+            storage_overhead: storage.overhead.map(Number::from),
+            storage_overhead_passing: storage.transient_overhead.map(Number::from),
+            latency: OPERATION_KINDS.into_iter().filter_map(latency).collect(),
+            metrics: further_metrics(experiment).into_iter().filter_map(number).collect(),
         }
     }
 }
 
-impl From<&point::Peak> for Peak {
-    fn from(peak: &point::Peak) -> Self {
+impl From<&points::Peak> for Peak {
+    fn from(peak: &points::Peak) -> Self {
         Self {
             ops_per_s: peak.throughput.into(),
             clients: peak.clients,
@@ -155,23 +157,26 @@ impl From<&point::Peak> for Peak {
     }
 }
 
-impl From<&LoadStep> for Step {
-    fn from(step: &LoadStep) -> Self {
-        Self {
-            clients: step.clients,
-            records: step.records,
-            ops_per_s: step.ops_per_s,
-            mean_ms: step.mean_ms,
-            p50_ms: step.percentiles.p50_ms,
-            p99_ms: step.percentiles.p99_ms,
-            operations: step.operations.map(Operations::from),
-            notes: keys(&step.notes),
-        }
+impl Step {
+    /// The latencies are of all kinds of operation together.
+    fn new(step: &points::Point<'_>) -> Option<Self> {
+        let mean_latency = step.estimate(&Metric::Quantity(format!("{ALL_KINDS}_mean")));
+        let percentiles = step.percentiles(ALL_KINDS);
+        Some(Self {
+            clients: step.parameters().clients,
+            records: step.parameters().records,
+            ops_per_s: step.throughput()?.value(),
+            mean_ms: mean_latency.map(|latency| latency.value()),
+            p50_ms: percentiles.p50_ms,
+            p99_ms: percentiles.p99_ms,
+            operations: points::Operations::from_trials(&step.trials).map(Operations::from),
+            notes: keys(step.notes()),
+        })
     }
 }
 
-impl From<point::Operations> for Operations {
-    fn from(operations: point::Operations) -> Self {
+impl From<points::Operations> for Operations {
+    fn from(operations: points::Operations) -> Self {
         Self {
             succeeded: operations.succeeded,
             failed: operations.failed,
@@ -208,6 +213,21 @@ impl From<&PooledLatency> for Latency {
     }
 }
 
+/// The metrics of the experiment's figures, apart from throughput and latencies, which every point
+/// has.
+fn further_metrics(experiment: &Experiment) -> Vec<&Metric> {
+    let mut metrics: Vec<&Metric> =
+        experiment.figures.iter().flat_map(|figure| figure.metrics()).collect();
+    for panel in experiment.figures.iter().flat_map(|figure| &figure.panels) {
+        match &panel.content {
+            Content::Measured(metric) => metrics.push(metric),
+            Content::Calculated(_) => {}
+        }
+    }
+    metrics.retain(|metric| metric.latency().is_none() && **metric != Metric::Throughput);
+    metrics
+}
+
 fn keys(notes: &[Note]) -> Vec<&'static str> {
     notes.iter().map(|note| note.key()).collect()
 }
@@ -221,7 +241,6 @@ mod tests {
     use super::*;
     use crate::trials::Trial;
     use distkv_experiment::Parameters;
-    use distkv_experiment::metric::Metric;
     use distkv_experiment::sample::sample;
     use serde_json::Value;
 
@@ -234,10 +253,7 @@ mod tests {
         results[1].phases[1].timeouts = 200;
         results[2].invalid_reasons.push("late".to_owned());
         let trials = Trial::from_results(&results);
-        let trials: Vec<&Trial> = trials.iter().collect();
-        let points = PointSummary::for_experiment(&experiment, &trials);
-
-        let text = text(std::iter::once((&experiment, points.as_slice())));
+        let text = text(std::iter::once(Point::new(&experiment, &points::Point::new(&trials))));
         let json: Value = serde_json::from_str(&text).unwrap();
         let [point] = &json["points"].as_array().unwrap()[..] else { panic!("{json}") };
         assert_eq!(point["trials"], 2);

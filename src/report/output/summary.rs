@@ -1,7 +1,7 @@
 //! `summary.md`, which has the answers of a run with their methods, and the warnings about its trials.
 //! Figures are linked relative to its folder.
 
-use crate::analysis::plotted::Precision;
+use crate::analysis::precision::Precision;
 use crate::figures::diagnostics;
 use crate::format::escape::markdown;
 use crate::format::table::{Field, Table};

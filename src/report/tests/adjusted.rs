@@ -7,6 +7,7 @@ use crate::figures::{Figure, Panel, diagnostics};
 use crate::format::table::{Field, PageLayout};
 use crate::model::FigureReport;
 use crate::output::latex::paper;
+use crate::points::PointTable;
 use crate::render::plot::Theme;
 use crate::render::tables::{data_table, print_table};
 use crate::text::caption::full_method;
@@ -21,7 +22,7 @@ fn svg(figure: &Figure, is_bare: bool) -> String {
 /// The messages about what the figures of `experiments` select or name in vain.
 fn unmatched(experiments: &[Experiment], results: &[TrialResult]) -> Vec<String> {
     let trials = Trial::from_results(results);
-    diagnostics::messages(&diagnostics::find_problems(experiments, &trials))
+    diagnostics::messages(&diagnostics::find_problems(experiments, &PointTable::new(&trials)))
 }
 
 /// The `width` or the `height` of a drawing, in inches.
@@ -37,7 +38,7 @@ fn y_is_the_ratio_to_the_baseline_and_series_have_the_names_and_order_given() {
     let points = points(&data);
     assert_eq!(policies(&data), ["crossword", "craft"], "the baseline is the line at 1");
     assert_eq!(data.legend()[1], data.style.names["craft"]);
-    let last = line_of_policy(&data, "craft").points.last().unwrap();
+    let last = line_of_policy(&data, "craft").rows.last().unwrap();
     assert!((2.0..3.5).contains(&last.y.median) && last.y.trials == 5, "{last:?}");
     // The theoretical line is a ratio too: coding sends a third of the bytes.
     assert_eq!(points.bounds.len(), 1);

@@ -13,6 +13,7 @@ use crate::figures::samples::figures_of;
 use crate::figures::{Figure, build_all};
 use crate::model::{FigureReport, Report, Run, RunState, Unfinished};
 use crate::output::html;
+use crate::points::PointTable;
 use crate::render::plot::Theme;
 use crate::trials::Trial;
 use distkv_experiment::effort::Efforts;
@@ -30,13 +31,15 @@ fn write_page(
     claims: &Claims,
 ) {
     let verdicts = std::fs::read_to_string(dir.join(claims_json::FILE_NAME));
+    let trials = &Trial::from_results(results);
     let run = Run {
         dir,
         experiments,
         workloads: WorkloadSource::Files,
         claims,
         prices: &Prices::built_in().unwrap(),
-        trials: &Trial::from_results(results),
+        trials,
+        points: &PointTable::new(trials),
         set_aside: &[],
         figures: &FigureReport::for_all(figures),
         problems: &[],
@@ -197,7 +200,8 @@ fn trials_are_added_to_the_experiments_of_one_file() {
 fn questions_come_in_their_order_and_a_whole_run_is_under_four_megabytes() {
     let (experiments, results) = built_in("paper");
     let run = tempfile::tempdir().unwrap();
-    let figures = build_all(&experiments, &Trial::from_results(&results)).unwrap();
+    let figures =
+        build_all(&experiments, &PointTable::new(&Trial::from_results(&results))).unwrap();
     write_page(run.path(), &experiments, &figures, &results, &Claims::built_in().unwrap());
     let text = text_of(run.path());
     assert!(text.len() < 4_000_000, "{} bytes", text.len());

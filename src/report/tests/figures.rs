@@ -6,7 +6,8 @@ use super::lookup::{
 };
 use super::synthetic::{built_in, gallery, under_profile};
 use crate::figures::samples::{figures_of, published_experiments};
-use crate::figures::{AxisValue, Figure, FigureError, Plot, build_all};
+use crate::figures::{AxisValue, Figure, FigureError, Plot, Row, build_all};
+use crate::points::PointTable;
 use crate::render::plot::Theme;
 use crate::render::tables::data_table;
 use crate::text::caption::full_method;
@@ -62,7 +63,7 @@ fn the_baseline_of_every_built_in_experiment_gives_ratios() {
         let figures: Vec<&Figure> =
             drawn.iter().filter(|data| data.experiment == experiment.id).collect();
         let is_compared = |data: &&Figure| {
-            !data.ratios().is_empty() || matches!(data.first_panel().plot, Plot::Surface(_))
+            data.panels.iter().flat_map(|panel| &panel.rows).any(|row| row.ratio.is_some())
         };
         // Time lines, distributions and stacked bars have no ratios.
         let is_plain = |data: &&Figure| {
@@ -82,7 +83,7 @@ fn results_of_two_runs_are_not_mixed() {
     other.trial.config.duration_ms += 1;
     other.id = other.trial.id();
     results.push(other);
-    let mixed = build_all(&experiments, &Trial::from_results(&results));
+    let mixed = build_all(&experiments, &PointTable::new(&Trial::from_results(&results)));
     assert!(matches!(mixed, Err(FigureError::Mixed { .. })));
 }
 
@@ -107,7 +108,7 @@ fn a_note_says_how_the_numbers_were_made() {
     let codec = figure("g-codec");
     assert!(!codec.origin().shared_machine, "a codec runs on no cluster");
     let loss = figure("g-loss-p999");
-    assert!(loss.all_points().any(|point| point.is_hollow));
+    assert!(loss.all_points().any(Row::is_hollow));
 
     let notes: Vec<String> = [size, storage, codec, loss]
         .iter()
@@ -176,7 +177,7 @@ fn latencies_are_drawn_by_percentile_and_as_a_distribution() {
     }
     let data = figure("g-size-percentiles");
     // A thousand operations tell no percentile above 99.9.
-    let last = line_of_policy(&data, "replicate").points.last().unwrap();
+    let last = line_of_policy(&data, "replicate").rows.last().unwrap();
     let panel = data.first_panel();
     assert_eq!(panel.x_value(last).value, 99.9);
     assert!((last.x - 1000.0).abs() < 1e-6, "{last:?}");
@@ -189,14 +190,13 @@ fn latencies_are_drawn_by_percentile_and_as_a_distribution() {
         "{csv}"
     );
     let mut at_p99 = data.all_points().filter(|point| panel.x_value(point).value == 99.0);
-    assert!(at_p99.any(|point| point.ratio.is_some_and(|ratio| ratio.median < 0.5)));
+    assert!(at_p99.any(|point| point.ratio.is_some_and(|ratio| ratio.value() < 0.5)));
     insta::assert_snapshot!(panel.x_value(last).text, @"99.9 %");
 
     let data = figure("g-size-cdf");
-    let Plot::Distributions(distributions) = &data.first_panel().plot else { panic!("{data:?}") };
     let max_ms = latencies.iter().map(|latency| latency.max_us).max().unwrap() as f64 / 1e3;
     assert_eq!(policy(&data, data.legend()[0]), "replicate");
-    assert_eq!(distributions[0].quantile(1.0), max_ms);
+    assert_eq!(data.first_panel().lines()[0].quantile(1.0), max_ms);
 }
 
 #[test]

@@ -7,6 +7,7 @@ use crate::figures::{Figure, Line, Points, build_one};
 use crate::model::FigureReport;
 use crate::output::figure_files;
 use crate::output::latex::paper;
+use crate::points::PointTable;
 use crate::render::plot::Theme;
 use crate::text::answer::{AnswerText, Evidence, answer};
 use crate::trials::Trial;
@@ -24,7 +25,7 @@ pub fn figure_from(experiments: &[Experiment], results: &[TrialResult], id: &str
     let trials = Trial::from_results(results);
     let experiment = experiments.iter().find(|experiment| experiment.has_figure(id)).unwrap();
     let spec = experiment.figures.iter().find(|spec| spec.id == id).unwrap();
-    build_one(experiment, spec, &Vec::from_iter(&trials)).unwrap().unwrap()
+    build_one(experiment, spec, &PointTable::new(&trials).of(&experiment.id)).unwrap().unwrap()
 }
 
 /// Writes the files of `figures` into `dir`.
@@ -45,9 +46,9 @@ pub fn write_paper(run: &Path, figures: &[Figure]) -> PathBuf {
 pub fn sentence(figure: &Figure) -> String {
     let experiment = &Experiment::parse("x.toml", "id = 'X'").unwrap();
     let analysis = FigureAnalysis::new(figure);
-    let contrasts = &Contrasts::from_main_figure(&analysis.datasets[0], experiment, &[]);
+    let contrasts = &Contrasts::from_figure(&analysis.datasets[0]);
     let figures = &[&analysis];
-    let evidence = Evidence { experiment, figures, trials: &[], contrasts, sweep_table: None };
+    let evidence = Evidence { experiment, figures, points: &[], contrasts, sweep_table: None };
     let AnswerText { sentences, has_caveat, .. } = answer(evidence);
     sentences[..sentences.len() - usize::from(has_caveat)].join(" ")
 }
@@ -68,6 +69,7 @@ pub fn policies(figure: &Figure) -> Vec<&str> {
 }
 
 /// The first line of this policy.
-pub fn line_of_policy<'a>(figure: &'a Figure, wanted: &str) -> &'a Line {
-    &points(figure).lines[policies(figure).iter().position(|policy| *policy == wanted).unwrap()]
+pub fn line_of_policy<'a>(figure: &'a Figure, wanted: &str) -> Line<'a> {
+    figure.first_panel().lines()
+        [policies(figure).iter().position(|policy| *policy == wanted).unwrap()]
 }

@@ -1,20 +1,21 @@
 //! The table of what an operation costs at each point of an experiment.
 
-use crate::analysis::costs::{CostComparison, CostRow, Prices, RelativePrice};
-use crate::analysis::point::PointSummary;
+use crate::analysis::costs::{CostRow, Prices, cost_rows};
 use crate::format::ratio_text;
 use crate::format::table::{Field, Table};
 use crate::names::{condition_text, policy_text};
+use crate::points::Point;
 use distkv_experiment::Experiment;
 use distkv_experiment::terms::coded_system_name;
 
 /// The cost of an operation at every point; None if no point can be compared with the baseline.
 pub fn cost_table(
     experiment: &Experiment,
-    points: &[PointSummary<'_>],
+    points: &[&Point<'_>],
     prices: &Prices,
 ) -> Option<Table> {
-    let CostComparison { baseline, rows } = CostComparison::new(experiment, points, prices)?;
+    let baseline = experiment.baseline.as_deref()?;
+    let rows = cost_rows(experiment, points, prices)?;
     let currency = &prices.currency;
     let headings = [
         "configuration",
@@ -22,26 +23,26 @@ pub fn cost_table(
         "written (B)",
         "sent (B)",
         &format!("{currency} per 1M ops"),
-        &format!("relative to {}", policy_text(&baseline)),
+        &format!("relative to {}", policy_text(baseline)),
         &format!("{currency} per GB-month"),
     ];
-    Some(Table::for_people(headings, rows.iter().map(fields)))
+    Some(Table::for_people(headings, rows.iter().map(|row| fields(row, prices))))
 }
 
-fn fields(row: &CostRow) -> Vec<Field> {
-    let relative_price = match &row.relative_price {
-        RelativePrice::NoBaseline => Field::Empty,
-        RelativePrice::Unknown => Field::plain("unknown"),
-        RelativePrice::Ratio(ratio) => Field::Text(ratio_text(ratio)),
+fn fields(row: &CostRow, prices: &Prices) -> Vec<Field> {
+    let relative_price = match &row.ratio {
+        Some(ratio) => Field::Text(ratio_text(&ratio.estimate)),
+        None if row.has_baseline => Field::plain("unknown"),
+        None => Field::Empty,
     };
     vec![
         Field::Text(point_name(row)),
         Field::Number(row.cost.cpu_us),
         Field::Number(row.cost.written_bytes),
         number_or_unknown(row.cost.sent_bytes),
-        number_or_unknown(row.price_of_million),
+        number_or_unknown(prices.of_million(&row.cost)),
         relative_price,
-        number_or_unknown(row.price_of_gb_month),
+        number_or_unknown(prices.of_month(&row.cost)),
     ]
 }
 
@@ -72,6 +73,7 @@ const IMPLIED_BY_POLICY: [&str; 3] = ["command", "needs", "store"];
 mod tests {
     use super::*;
     use crate::figures::samples;
+    use crate::points::PointTable;
     use crate::trials::Trial;
 
     #[test]
@@ -80,9 +82,8 @@ mod tests {
         let mut results = samples::results(&[(1000, 0.0)]);
         samples::add_third_repeat(&mut results);
         let trials = Trial::from_results(&results);
-        let trials: Vec<&Trial> = trials.iter().collect();
-        let points = PointSummary::for_experiment(&experiment, &trials);
-        let table = cost_table(&experiment, &points, &Prices::built_in().unwrap()).unwrap();
+        let points = PointTable::new(&trials);
+        let table = cost_table(&experiment, &points.of("X"), &Prices::built_in().unwrap()).unwrap();
         insta::assert_snapshot!(table.markdown());
     }
 }

@@ -2,6 +2,7 @@
 
 use super::caption::note_in_trials;
 use crate::analysis::agreement::compares_stores;
+use crate::comparisons::Ratio;
 use crate::figures::Figure;
 use crate::format::ratio_text;
 use crate::format::table::Field;
@@ -21,16 +22,23 @@ pub fn rows(figure: &Figure) -> Vec<Vec<Field>> {
         None => String::new(),
     };
     let mut rows = Vec::new();
-    for ratio in figure.ratios() {
-        let sign = ratio.bounded.sign();
-        rows.push(vec![
-            Field::plain(&figure.title),
-            Field::Text(metric_label(&ratio.metric)),
-            Field::Text(ratio.position),
-            Field::plain(&ratio.series),
-            Field::plain(figure.baseline_name()),
-            Field::Text(format!("{sign}{}{doubt}", ratio_text(&ratio.estimate))),
-        ]);
+    for panel in figure.panels.iter().filter(|panel| panel.points().is_some()) {
+        for row in &panel.rows {
+            let Some(Ratio { estimate, bounded }) = row.ratio else { continue };
+            let x = &panel.x_value(row).text;
+            let position = match &panel.label {
+                Some(label) => format!("{x}, {}", label.name),
+                None => x.clone(),
+            };
+            rows.push(vec![
+                Field::plain(&figure.title),
+                Field::Text(metric_label(&panel.metric)),
+                Field::Text(position),
+                Field::plain(&panel.series[row.series].legend),
+                Field::plain(figure.baseline_name()),
+                Field::Text(format!("{}{}{doubt}", bounded.sign(), ratio_text(&estimate))),
+            ]);
+        }
     }
     rows
 }

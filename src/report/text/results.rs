@@ -4,13 +4,13 @@
 //! other points, and in a translated figure.
 
 use super::break_even;
-use crate::analysis::plotted::{self, Coordinate, PlottedNumber};
-use crate::figures::{Figure, Series, Split};
-use crate::format::{amount_text, factor_text, number_text};
+use crate::figures::{Axis, Figure, Panel, Place, Plot, Row, Series, Split, XKind, exactly};
+use crate::format::{Bounded, amount_text, factor_text, number_text};
 use crate::names::plain_value;
 use distkv_experiment::Parameter;
 use distkv_experiment::figure::PERCENTILE;
 use distkv_experiment::quantity::Unit;
+use distkv_experiment::stats::Estimate;
 use serde_json::Value;
 
 /// It stands for each result of a comparison that the run lacks.
@@ -34,14 +34,36 @@ impl NamedResult {
 pub fn of_figure(figure: &Figure) -> Vec<NamedResult> {
     let has_measured = figure.series().iter().any(|series| !series.is_simulated());
     let mut results = Vec::new();
-    for number in plotted::numbers(figure) {
-        let name = name(figure, &number, has_measured);
-        let PlottedNumber { estimate, unit, bounded, .. } = number;
-        let text = format!("{}{}", bounded.sign(), amount(estimate.value(), unit));
-        results.push(NamedResult::new(&name, text));
-        for (end, value) in [("low", estimate.low), ("high", estimate.high)] {
-            if let Some(value) = value {
-                results.push(NamedResult::new(format!("{name}/{end}"), amount(value, unit)));
+    for panel in figure.tabulated_panels() {
+        let unit = panel.unit();
+        let panel_name = panel_name(figure, panel);
+        let mut add = |parts: &[&str], estimate: Estimate, unit: Unit, bounded: Bounded| {
+            let name = joined(std::iter::once(&*panel_name).chain(parts.iter().copied()));
+            let text = format!("{}{}", bounded.sign(), amount(estimate.value(), unit));
+            results.push(NamedResult::new(&name, text));
+            for (end, value) in [("low", estimate.low), ("high", estimate.high)] {
+                if let Some(value) = value {
+                    results.push(NamedResult::new(format!("{name}/{end}"), amount(value, unit)));
+                }
+            }
+        };
+        for row in panel.rows.iter().chain(&panel.summaries) {
+            let Some([x, place]) = position_names(panel, row) else { continue };
+            let series = series_name(&panel.series[row.series], has_measured);
+            add(&[&series, &x, &place], row.y, unit, row.bounded());
+            let Some(points) = panel.points() else { continue };
+            if let Some(ratio) = row.ratio {
+                add(&[&series, &x, "ratio"], ratio.estimate, Unit::Times, ratio.bounded);
+            }
+            if points.x_kind == XKind::Throughput {
+                let unit = Unit::OperationsPerSecond;
+                add(&[&series, &x, "throughput"], exactly(row.x), unit, Bounded::Exact);
+            }
+        }
+        for bound in panel.points().into_iter().flat_map(|points| &points.bounds) {
+            for point in &bound.points {
+                let x = on_axis(&panel.x_axis, point.position);
+                add(&[&bound.name, &x], exactly(point.y), unit, Bounded::Exact);
             }
         }
     }
@@ -69,23 +91,34 @@ fn amount(value: f64, unit: Unit) -> String {
     }
 }
 
-/// The panel, the series and the position, as far as the figure has them.
-fn name(figure: &Figure, number: &PlottedNumber<'_>, has_measured: bool) -> String {
-    let mut parts = Vec::new();
-    if let Some(label) = &number.panel.label {
-        parts.push(match &figure.split {
-            Some(Split::Parameter(key)) => parameter(key, &label.value),
-            Some(Split::Metric | Split::Source) | None => plain_value(&label.value),
-        });
+fn joined<'a>(parts: impl Iterator<Item = &'a str>) -> String {
+    parts.map(slug).filter(|part| !part.is_empty()).collect::<Vec<_>>().join("/")
+}
+
+/// Empty if `figure` has no other panel.
+fn panel_name(figure: &Figure, panel: &Panel) -> String {
+    match (&panel.label, &figure.split) {
+        (Some(label), Some(Split::Parameter(key))) => parameter(key, &label.value),
+        (Some(label), Some(Split::Metric | Split::Source) | None) => plain_value(&label.value),
+        (None, _) => String::new(),
     }
-    parts.extend(number.series.map(|series| series_name(series, has_measured)));
-    parts.extend(number.position.iter().map(|coordinate| match *coordinate {
-        Coordinate::Parameter { key, value } => parameter(key, value),
-        Coordinate::Seconds(seconds) => format!("{}s", (seconds * 100.0).round() / 100.0),
-        Coordinate::Word(word) => word.to_owned(),
-    }));
-    let slugs = parts.iter().map(|part| slug(part)).filter(|part| !part.is_empty());
-    slugs.collect::<Vec<_>>().join("/")
+}
+
+/// The position of `row` on the x axis, and its place there. None if it is not quoted by name.
+fn position_names(panel: &Panel, row: &Row) -> Option<[String; 2]> {
+    let place = match (row.place, &panel.plot) {
+        (Place::Cell(y), _) => on_axis(panel.surface_y_axis(), y),
+        (Place::Part(index), Plot::Stacked(bars)) => bars.written_parts[index].clone(),
+        (Place::Interval { .. }, _) => format!("{}s", (row.x * 100.0).round() / 100.0),
+        (Place::Quantile(name), _) => name.to_owned(),
+        (Place::Point | Place::Total | Place::Median, _) => String::new(),
+        (Place::Part(_) | Place::Sample | Place::Phase(_) | Place::ServedLoad, _) => return None,
+    };
+    Some([on_axis(&panel.x_axis, row.position), place])
+}
+
+fn on_axis(axis: &Axis, position: usize) -> String {
+    parameter(&axis.key, &axis.values[position].value)
 }
 
 fn series_name(series: &Series, has_measured: bool) -> String {

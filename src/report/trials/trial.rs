@@ -1,11 +1,10 @@
 //! One trial's result, with what follows from it.
 
-use super::{Note, ParameterList, ParameterValues, matches};
+use super::{Note, ParameterValues};
 use distkv_bench::Phase;
 use distkv_experiment::conditions::Distortion;
-use distkv_experiment::figure::FigureSpec;
 use distkv_experiment::metric::Metric;
-use distkv_experiment::quantity::{PEAK_OPS_PER_S, RECORDS_PASSING_PEAK, TURNS_COUNT};
+use distkv_experiment::quantity::{ALL_KINDS, PEAK_OPS_PER_S, RECORDS_PASSING_PEAK, TURNS_COUNT};
 use distkv_experiment::remarks::Assessment;
 use distkv_experiment::{Parameters, PhaseResult, TrialResult};
 use serde_json::Value;
@@ -88,6 +87,13 @@ impl Trial {
         metric.of(&self.result)
     }
 
+    /// The number of operations of one kind, or of all kinds, whose latency its run has recorded.
+    pub fn operation_count(&self, kind: &str) -> u64 {
+        let latencies = self.run().into_iter().flat_map(|run| &run.latency);
+        let wanted = latencies.filter(|(own, _)| *own == kind || kind == ALL_KINDS);
+        wanted.map(|(_, latency)| latency.count).sum()
+    }
+
     /// A text that is equal for all repeats of one point.
     pub fn point_key(&self) -> &str {
         self.point_key.get_or_init(|| self.result.trial.point_key())
@@ -106,19 +112,6 @@ impl Trial {
     /// One of [`Self::figure_values`]; null if there is none of that name.
     pub fn value(&self, key: &str) -> &Value {
         self.figure_values().get(key).unwrap_or(&Value::Null)
-    }
-
-    /// Its values of `keys`.
-    pub fn select(&self, keys: &[String]) -> ParameterList {
-        keys.iter().map(|key| (key, self.value(key).clone())).collect()
-    }
-
-    /// True if the figure `spec` of the experiment with this id draws it.
-    pub fn is_selected(&self, experiment: &str, spec: &FigureSpec) -> bool {
-        self.experiment() == experiment
-            && spec.only.iter().all(|(key, wanted)| {
-                matches(self.value(key), &serde_json::to_value(wanted).unwrap_or_default())
-            })
     }
 
     /// The runner's remarks on its run.

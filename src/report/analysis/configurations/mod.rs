@@ -9,13 +9,12 @@ pub use scores::Scores;
 pub use sites::{DataSurvival, Sites};
 
 use super::costs::Prices;
-use super::point::PointSummary;
-use crate::format::Bounded;
+use crate::comparisons::{Ratio, baseline};
 use crate::names::series_name;
-use crate::trials::{ParameterList, baseline, peak_metric};
+use crate::points::Point;
+use crate::trials::{ParameterList, peak_metric};
 use distkv_experiment::figure::FigureSpec;
 use distkv_experiment::metric::Metric;
-use distkv_experiment::stats::Estimate;
 use distkv_experiment::{DiskFailures, Experiment, Parameters};
 use std::collections::BTreeSet;
 
@@ -35,11 +34,13 @@ pub struct Configurations<'a> {
 /// One configuration under one set of conditions. It refers to other rows by their indices.
 #[derive(Clone, Debug)]
 pub struct Row<'a> {
-    pub point: &'a PointSummary<'a>,
+    pub point: &'a Point<'a>,
     /// The name of its system.
     pub name: String,
     pub system: ParameterList,
     pub conditions: ParameterList,
+    /// Its baseline, which has leader writes if routes are compared.
+    pub baseline: Option<usize>,
     /// Its baseline under the same route.
     pub reference: Option<usize>,
     /// The parameters that tell its system from the others in a scenario.
@@ -49,26 +50,17 @@ pub struct Row<'a> {
     pub scores: Scores,
     /// The first row that dominates it under the same conditions.
     pub dominated_by: Option<usize>,
-    pub speedup: Option<Speedup>,
-    pub peak_speedup: Option<Speedup>,
+    pub speedup: Option<Ratio>,
+    pub peak_speedup: Option<Ratio>,
     /// None unless its nodes are at sites.
     pub sites: Option<Sites>,
-}
-
-/// A metric relative to that of the baseline, from paired trials.
-#[derive(Clone, Copy, Debug, PartialEq)]
-pub struct Speedup {
-    /// The index of the baseline's row.
-    pub baseline: usize,
-    pub ratio: Estimate,
-    pub bounded: Bounded,
 }
 
 impl<'a> Configurations<'a> {
     /// None unless some of the `points` have valid trials under load.
     pub fn new(
         experiment: &Experiment,
-        points: &'a [PointSummary<'a>],
+        points: &[&'a Point<'a>],
         disks: DiskFailures,
         prices: &Prices,
     ) -> Option<Self> {
@@ -76,7 +68,7 @@ impl<'a> Configurations<'a> {
             shown_keys(experiment).into_iter().partition(|key| Parameters::is_compared(key));
         let mut rows: Vec<Row<'a>> = points
             .iter()
-            .filter(|point| point.throughput.is_some())
+            .filter(|point| point.throughput().is_some())
             .map(|point| {
                 Row::new(point, &system_keys, &condition_keys, Scores::new(point, disks, prices))
             })
@@ -89,37 +81,44 @@ impl<'a> Configurations<'a> {
             Self { system_keys, condition_keys, scenario_keys: Vec::new(), rows };
         configurations.find_dominated();
         if let Some(baseline) = &experiment.baseline {
-            configurations.compare_with_baseline(baseline);
-            configurations.find_references(baseline);
+            configurations.compare_with(baseline);
         }
         configurations.name_systems();
         Some(configurations)
     }
 
-    pub fn points(&self) -> impl Iterator<Item = &'a PointSummary<'a>> {
+    pub fn points(&self) -> impl Iterator<Item = &'a Point<'a>> {
         self.rows.iter().map(|row| row.point)
     }
 
+    /// Rows with the same conditions are neighbours.
     fn find_dominated(&mut self) {
-        for index in 0..self.rows.len() {
-            let row = &self.rows[index];
-            self.rows[index].dominated_by = self.rows.iter().position(|other| {
-                other.conditions == row.conditions && other.scores.dominates(&row.scores)
-            });
+        let mut start = 0;
+        for rivals in self.rows.chunk_by_mut(|left, right| left.conditions == right.conditions) {
+            let scores: Vec<Scores> = rivals.iter().map(|row| row.scores).collect();
+            for row in rivals {
+                let first = scores.iter().position(|other| other.dominates(&row.scores));
+                row.dominated_by = first.map(|index| start + index);
+            }
+            start += scores.len();
         }
     }
 
-    fn compare_with_baseline(&mut self, name: &str) {
+    /// `name` is the baseline as the experiment file selects it.
+    fn compare_with(&mut self, name: &str) {
         let keys = self.system_keys.iter().chain(&self.condition_keys);
         let shown: Vec<&str> = keys.map(String::as_str).collect();
-        let points: Vec<&PointSummary<'a>> = self.points().collect();
-        for row in &mut self.rows {
-            let candidates = points.iter().map(|point| point.values()).enumerate();
-            let search = baseline::find(name, &shown, row.point.values(), candidates);
-            if let Some(index) = search.found() {
-                row.speedup = Speedup::new(row.point, points[index], index, &Metric::Throughput);
-                row.peak_speedup = Speedup::new(row.point, points[index], index, &peak_metric());
-            }
+        let points: Vec<&Point<'a>> = self.points().collect();
+        let baselines = baseline::find(name, &shown, &points, |_| ());
+        let references = baseline::find_on_same_route(name, &shown, &points, |_| ());
+        for ((row, baseline), reference) in self.rows.iter_mut().zip(baselines).zip(references) {
+            row.baseline = baseline.found();
+            row.reference = reference.found();
+            let ratio = |metric| Ratio::paired(row.point, points[row.baseline?], &metric);
+            (row.speedup, row.peak_speedup) = (ratio(Metric::Throughput), ratio(peak_metric()));
+        }
+        if self.rows.iter().all(|row| row.reference.is_none()) {
+            self.compare_routes();
         }
     }
 }
@@ -127,7 +126,7 @@ impl<'a> Configurations<'a> {
 impl<'a> Row<'a> {
     /// A row that is not yet compared with any other.
     fn new(
-        point: &'a PointSummary<'a>,
+        point: &'a Point<'a>,
         system_keys: &[String],
         condition_keys: &[String],
         scores: Scores,
@@ -138,6 +137,7 @@ impl<'a> Row<'a> {
             name: series_name(&system, &point.trials),
             system,
             conditions: select(point, condition_keys),
+            baseline: None,
             reference: None,
             identity: ParameterList::default(),
             short_name: String::new(),
@@ -161,22 +161,6 @@ impl<'a> Row<'a> {
     }
 }
 
-impl Speedup {
-    fn new(
-        point: &PointSummary<'_>,
-        baseline: &PointSummary<'_>,
-        baseline_index: usize,
-        metric: &Metric,
-    ) -> Option<Self> {
-        let ratio = point.trials.ratio_to(&baseline.trials, metric)?;
-        let bounded = Bounded::new(
-            point.trials.is_lower_bound(metric),
-            baseline.trials.is_lower_bound(metric),
-        );
-        Some(Self { baseline: baseline_index, ratio, bounded })
-    }
-}
-
 /// The parameters of the experiment's figures, with the policy and the code, which implies the
 /// number of nodes.
 fn shown_keys(experiment: &Experiment) -> BTreeSet<String> {
@@ -189,7 +173,7 @@ fn shown_keys(experiment: &Experiment) -> BTreeSet<String> {
 }
 
 /// The point's values of `keys`. A derived parameter such as `k` is null.
-fn select(point: &PointSummary<'_>, keys: &[String]) -> ParameterList {
+fn select(point: &Point<'_>, keys: &[String]) -> ParameterList {
     keys.iter().map(|key| (key, point.values().get(key).cloned().unwrap_or_default())).collect()
 }
 
@@ -197,19 +181,16 @@ fn select(point: &PointSummary<'_>, keys: &[String]) -> ParameterList {
 mod tests {
     use super::*;
     use crate::figures::samples;
+    use crate::format::Bounded;
+    use crate::points::PointTable;
     use crate::trials::Trial;
-
-    fn summaries<'a>(experiment: &Experiment, trials: &'a [Trial]) -> Vec<PointSummary<'a>> {
-        let trials: Vec<&Trial> = trials.iter().collect();
-        PointSummary::for_experiment(experiment, &trials)
-    }
 
     fn configurations<'a>(
         experiment: &Experiment,
-        points: &'a [PointSummary<'a>],
+        points: &'a PointTable<'a>,
     ) -> Option<Configurations<'a>> {
         let prices = Prices::built_in().unwrap();
-        Configurations::new(experiment, points, DiskFailures::default(), &prices)
+        Configurations::new(experiment, &points.of("X"), DiskFailures::default(), &prices)
     }
 
     fn experiment() -> Experiment {
@@ -219,16 +200,15 @@ mod tests {
     #[test]
     fn a_speedup_refers_to_the_baseline_under_the_same_conditions() {
         let trials = Trial::from_results(&samples::results(&[(10_000, 0.0), (2000, 0.0)]));
-        let points = summaries(&experiment(), &trials);
+        let points = PointTable::new(&trials);
         let rows = configurations(&experiment(), &points).unwrap().rows;
 
         let sizes: Vec<u64> = rows.iter().map(|row| row.point.parameters().value_bytes).collect();
         assert_eq!(sizes, [2000, 2000, 10_000, 10_000]);
-        let baselines: Vec<Option<usize>> =
-            rows.iter().map(|row| Some(row.speedup?.baseline)).collect();
+        let baselines: Vec<Option<usize>> = rows.iter().map(|row| row.baseline).collect();
         assert_eq!(baselines, [None, Some(0), None, Some(2)]);
         let speedup = rows[1].speedup.unwrap();
-        assert!((speedup.ratio.value() - 2.0).abs() < 0.01, "{speedup:?}");
+        assert!((speedup.value() - 2.0).abs() < 0.01, "{speedup:?}");
         assert_eq!(speedup.bounded, Bounded::Exact);
         assert_eq!(rows[0].scores.survived_disk_failures, Some(4));
         assert_eq!(rows[1].scores.survived_disk_failures, Some(2));
@@ -237,7 +217,7 @@ mod tests {
     #[test]
     fn a_row_is_dominated_only_under_the_same_conditions() {
         let trials = Trial::from_results(&samples::results(&[(1000, 0.0), (2000, 0.0)]));
-        let points = summaries(&experiment(), &trials);
+        let points = PointTable::new(&trials);
         let mut configurations = configurations(&experiment(), &points).unwrap();
         let scores = configurations.rows[0].scores;
         for row in &mut configurations.rows {
@@ -257,6 +237,6 @@ mod tests {
             result.invalid_reasons.push("late".to_owned());
         }
         let trials = Trial::from_results(&results);
-        assert!(configurations(&experiment(), &summaries(&experiment(), &trials)).is_none());
+        assert!(configurations(&experiment(), &PointTable::new(&trials)).is_none());
     }
 }

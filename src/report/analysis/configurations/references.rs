@@ -1,40 +1,39 @@
-//! Pairs each row with its baseline under the same route, and divides the varied parameters into
+//! Compares each row with its baseline under the same route, and divides the varied parameters into
 //! those that name a system and those that describe a scenario.
 //!
 //! The files pair all routes with one baseline, which has leader writes. Those ratios include the
 //! effect of the route, so neither a sentence nor the terminal uses them.
 
-use super::{Configurations, Row, Speedup, select};
+use super::{Configurations, Row, select};
 use crate::analysis::dataset::Condition;
+use crate::comparisons::Ratio;
 use crate::names::{series_name, shown_value};
-use crate::trials::{Note, baseline};
+use crate::trials::Note;
 use distkv_experiment::Parameters;
 use distkv_experiment::metric::Metric;
 use serde_json::Value;
 
-const ROUTE: &str = "write_to";
 /// The parameters that always belong to the name of a system.
 const OF_NAME: [&str; 6] = ["policy", "code", "store", "command", "needs", "label"];
 
 impl Configurations<'_> {
     /// True if the peaks are the main result. In a sweep over the number of clients they are not.
     pub fn compares_peaks(&self) -> bool {
-        self.points().any(|point| point.peak.is_some())
+        self.points().any(|point| point.peak().is_some())
             && !self.scenario_keys.iter().any(|key| key == "clients")
     }
 
     /// The ratio of `metric` between `row` and its reference.
-    pub fn ratio_to_reference(&self, row: &Row<'_>, metric: &Metric) -> Option<Speedup> {
-        let index = row.reference?;
-        Speedup::new(row.point, self.rows[index].point, index, metric)
+    pub fn ratio_to_reference(&self, row: &Row<'_>, metric: &Metric) -> Option<Ratio> {
+        Ratio::paired(row.point, self.rows[row.reference?].point, metric)
     }
 
     /// The value of each of the scenario keys in `row`.
     pub fn scenario(&self, row: &Row<'_>) -> Vec<Condition> {
         let mut conditions = Vec::new();
         for key in &self.scenario_keys {
-            let all: Vec<Value> = self.rows.iter().map(|row| row.value(key).clone()).collect();
-            let shown = shown_value(key, row.value(key), &all);
+            let shown =
+                shown_value(key, row.value(key), self.rows.iter().map(|row| row.value(key)));
             conditions.push(Condition::from_parameter(key, &shown));
         }
         conditions
@@ -57,33 +56,15 @@ impl Configurations<'_> {
         order
     }
 
-    /// `name` is the baseline as the experiment file selects it.
-    pub(super) fn find_references(&mut self, name: &str) {
-        let keys = self.system_keys.iter().chain(&self.condition_keys);
-        let mut shown: Vec<&str> = keys.map(String::as_str).collect();
-        let keeps_route = shown.contains(&ROUTE) && !["leader", "any"].contains(&name);
-        shown.retain(|key| *key != ROUTE || !keeps_route);
-        let mut references: Vec<Option<usize>> = Vec::new();
-        for row in &self.rows {
-            let candidates = self.rows.iter().enumerate();
-            let candidates = candidates
-                .filter(|(_, other)| !keeps_route || other.value(ROUTE) == row.value(ROUTE))
-                .map(|(index, other)| (index, other.point.values()));
-            references.push(baseline::find(name, &shown, row.point.values(), candidates).found());
+    /// Makes its baseline the reference of each row that is the same system under another route.
+    pub(super) fn compare_routes(&mut self) {
+        for index in 0..self.rows.len() {
+            let row = &self.rows[index];
+            let is_same = |other: &usize| {
+                OF_NAME.iter().all(|key| row.value(key) == self.rows[*other].value(key))
+            };
+            self.rows[index].reference = row.baseline.filter(is_same);
         }
-        if references.iter().all(Option::is_none) {
-            references = self.rows.iter().map(|row| self.other_route(row)).collect();
-        }
-        for (row, reference) in self.rows.iter_mut().zip(references) {
-            row.reference = reference;
-        }
-    }
-
-    /// The baseline of `row`, if it is the same system, so that the routes are what is compared.
-    fn other_route(&self, row: &Row<'_>) -> Option<usize> {
-        let index = row.speedup?.baseline;
-        let is_same = OF_NAME.iter().all(|key| row.value(key) == self.rows[index].value(key));
-        is_same.then_some(index)
     }
 
     /// A parameter belongs to the name of a system if some row differs in it from its reference.
@@ -111,9 +92,9 @@ impl Configurations<'_> {
 impl Row<'_> {
     /// The notes of the main result, which are also those of its point in the main figure.
     pub fn main_notes(&self, compares_peaks: bool) -> &[Note] {
-        match &self.point.peak {
+        match self.point.peak() {
             Some(peak) if compares_peaks => &peak.notes,
-            Some(_) | None => &self.point.notes,
+            Some(_) | None => self.point.notes(),
         }
     }
 

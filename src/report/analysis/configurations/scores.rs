@@ -1,8 +1,8 @@
 //! The numbers by which configurations are ranked, and when one configuration dominates another.
 
 use crate::analysis::costs::Prices;
-use crate::analysis::point::PointSummary;
 use crate::format::number_text;
+use crate::points::Point;
 use crate::trials::durability;
 use distkv_experiment::DiskFailures;
 use distkv_experiment::quantity::ALL_KINDS;
@@ -38,22 +38,22 @@ enum Standing {
 }
 
 impl Scores {
-    pub(super) fn new(point: &PointSummary<'_>, disks: DiskFailures, prices: &Prices) -> Self {
+    pub(super) fn new(point: &Point<'_>, disks: DiskFailures, prices: &Prices) -> Self {
         let tolerated_node_failures = point.parameters().tolerated();
         // The code says nothing about a store whose tolerance is unknown.
         let code = tolerated_node_failures.and(point.parameters().parsed_code().ok());
-        let storage_overhead = point.storage.overhead.map(|overhead| overhead.value());
+        let storage_overhead = point.storage().overhead.map(|overhead| overhead.value());
         let latency = point.percentiles(ALL_KINDS);
         Self {
             tolerated_node_failures,
             survived_disk_failures: code.map(|code| code.m()),
             storage_overhead,
-            ops_per_s: point.throughput.map(|throughput| throughput.value()),
-            peak_ops_per_s: point.peak.as_ref().map(|peak| peak.throughput.value()),
-            is_peak_lower_bound: point.peak.as_ref().is_some_and(|peak| peak.is_lower_bound),
+            ops_per_s: point.throughput().map(|throughput| throughput.value()),
+            peak_ops_per_s: point.peak().map(|peak| peak.throughput.value()),
+            is_peak_lower_bound: point.peak().is_some_and(|peak| peak.is_lower_bound),
             p50_ms: latency.p50_ms,
             p99_ms: latency.p99_ms,
-            price_of_million: point.cost.and_then(|cost| prices.of_million(&cost)),
+            price_of_million: point.cost().and_then(|cost| prices.of_million(&cost)),
             price_of_gb_month: storage_overhead.map(|overhead| overhead * prices.stored_gb_month),
             yearly_loss: code.map(|code| durability::yearly_loss(code, disks)),
         }

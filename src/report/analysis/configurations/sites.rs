@@ -1,9 +1,12 @@
 //! A configuration at several sites: its least latencies, the traffic between the sites, and what
 //! survives the loss of a site.
 
-use crate::analysis::point::PointSummary;
+use crate::points::Point;
 use crate::trials::sites::{nodes_down_without_a_site, service_survives_a_site};
+use distkv_core::resources::BYTES_BETWEEN_SITES;
+use distkv_experiment::metric::Metric;
 use distkv_experiment::quantity::{GET, PUT};
+use distkv_experiment::stats::median;
 
 #[derive(Clone, Copy, Debug, PartialEq)]
 pub struct Sites {
@@ -29,7 +32,7 @@ pub enum DataSurvival {
 
 impl Sites {
     /// None unless the nodes of `point` are at sites.
-    pub(super) fn new(point: &PointSummary<'_>) -> Option<Self> {
+    pub(super) fn new(point: &Point<'_>) -> Option<Self> {
         let parameters = point.parameters();
         let nodes_down = nodes_down_without_a_site(parameters)?;
         let suffices = |spare: Option<u32>| spare.is_some_and(|spare| nodes_down <= spare as usize);
@@ -41,10 +44,11 @@ impl Sites {
         } else {
             DataSurvival::Lost
         };
+        let bytes_between_sites = Metric::Quantity(format!("{BYTES_BETWEEN_SITES}_per_op"));
         Some(Self {
             least_get_ms: least_latency_ms(point, GET),
             least_put_ms: least_latency_ms(point, PUT),
-            bytes_between_sites_per_op: point.bytes_between_sites_per_op,
+            bytes_between_sites_per_op: median(&point.measurements(&bytes_between_sites)),
             service_survives: service_survives_a_site(parameters) == Some(true),
             data_survival,
         })
@@ -52,7 +56,7 @@ impl Sites {
 }
 
 /// The result is rounded to microseconds.
-fn least_latency_ms(point: &PointSummary<'_>, kind: &str) -> Option<f64> {
+fn least_latency_ms(point: &Point<'_>, kind: &str) -> Option<f64> {
     if !point.has_operations(kind) {
         return None;
     }

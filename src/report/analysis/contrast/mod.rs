@@ -1,16 +1,15 @@
 //! Contrasts: the ratios between a system and its baseline under the same route and otherwise equal
 //! parameters. They are what an experiment reports if its file has no written answer.
 
-mod from_dataset;
-mod from_rows;
+mod from_configurations;
+mod from_figure;
 #[cfg(test)]
 mod tests;
 
-use super::caveat::Weakness;
-use super::comparison::Standing;
+use super::comparison::{Comparison, Outcome};
 use super::dataset::Condition;
-use crate::format::Bounded;
-use distkv_experiment::stats::Estimate;
+use crate::comparisons::Standing;
+use crate::comparisons::baseline::ROUTE;
 
 /// An interval is wide if it extends further above its ratio than this share.
 const MARGIN_MAX: f64 = 0.25;
@@ -20,7 +19,7 @@ const MARGIN_MAX: f64 = 0.25;
 pub struct Contrasts {
     pub quantity: Quantity,
     /// One for each system that has a baseline.
-    pub systems: Vec<Contrast>,
+    pub systems: Vec<Comparison>,
     /// The name of the system, if a table of configurations has no other.
     pub only_system: Option<String>,
     /// One for each scenario of such a table that has an offered load, in the table's order.
@@ -55,120 +54,67 @@ pub enum Load {
     Mixed,
 }
 
-#[derive(Clone, Debug)]
-pub struct Contrast {
-    /// The name of the system.
-    pub subject: String,
-    /// The name of its baseline.
-    pub reference: String,
-    /// This is never empty.
-    pub ratios: Vec<Ratio>,
-    /// A failure that only the baseline survives.
-    pub weakness: Option<Weakness>,
-}
-
-/// The ratio in one scenario.
-#[derive(Clone, Debug)]
-pub struct Ratio {
-    pub conditions: Vec<Condition>,
-    pub estimate: Estimate,
-    pub bounded: Bounded,
-}
-
-/// How the ratios of a contrast can be summarised.
+/// How the ratios of a comparison can be summarised.
 #[derive(Debug)]
 pub enum Summary<'a> {
     /// No ratio can be told from 1, and the intervals are too wide to call the systems equal.
     Noise,
     /// The `clear` ratios are alike, so that their range describes them.
-    Range { clear: Vec<&'a Ratio>, noisy: Vec<&'a Ratio> },
+    Range { clear: Vec<&'a Outcome>, noisy: Vec<&'a Outcome> },
     /// The clear ratios differ in their direction, their bound or their route.
-    Extremes { highest: &'a Ratio, lowest: &'a Ratio, noisy: Vec<&'a Ratio> },
+    Extremes { highest: &'a Outcome, lowest: &'a Outcome, noisy: Vec<&'a Outcome> },
 }
 
 impl Contrasts {
     /// True if there are ratios, and all of them are within the noise.
     pub fn are_noise(&self) -> bool {
-        !self.systems.is_empty() && self.ratios().all(Ratio::is_noise)
-    }
-
-    /// The share by which the widest interval extends above its ratio; 0 without intervals.
-    pub fn margin(&self) -> f64 {
-        self.systems.iter().map(Contrast::margin).fold(0.0, f64::max)
+        !self.systems.is_empty() && self.outcomes().all(|outcome| outcome.ratio.is_noise())
     }
 
     /// True if a ratio that differs from 1 is nevertheless imprecise.
     pub fn has_wide_interval(&self) -> bool {
-        self.ratios().any(|ratio| !ratio.is_noise() && ratio.margin() > MARGIN_MAX)
+        self.outcomes()
+            .any(|Outcome { ratio, .. }| !ratio.is_noise() && ratio.margin() > MARGIN_MAX)
     }
 
-    pub fn ratios(&self) -> impl Iterator<Item = &Ratio> {
-        self.systems.iter().flat_map(|contrast| &contrast.ratios)
+    pub fn outcomes(&self) -> impl Iterator<Item = &Outcome> {
+        self.systems.iter().flat_map(|comparison| &comparison.outcomes)
     }
 }
 
-impl Contrast {
-    pub fn summary(&self) -> Summary<'_> {
-        let (noisy, clear): (Vec<&Ratio>, Vec<&Ratio>) =
-            self.ratios.iter().partition(|ratio| ratio.is_noise());
-        let Some(&first) = clear.first() else { return Summary::Noise };
+impl<'a> Summary<'a> {
+    pub fn new(comparison: &'a Comparison) -> Self {
+        let (noisy, clear): (Vec<&Outcome>, Vec<&Outcome>) =
+            comparison.outcomes.iter().partition(|outcome| outcome.ratio.is_noise());
+        let Some(&first) = clear.first() else { return Self::Noise };
         let mut highest = first;
         let mut lowest = first;
-        for &ratio in &clear[1..] {
-            if ratio.value() > highest.value() {
-                highest = ratio;
-            } else if ratio.value() <= lowest.value() {
-                lowest = ratio;
+        for &outcome in &clear[1..] {
+            if outcome.ratio.value() > highest.ratio.value() {
+                highest = outcome;
+            } else if outcome.ratio.value() <= lowest.ratio.value() {
+                lowest = outcome;
             }
         }
-        if clear.iter().all(|ratio| ratio.is_like(first)) {
-            Summary::Range { clear, noisy }
+        if clear.iter().all(|outcome| are_alike(outcome, first)) {
+            Self::Range { clear, noisy }
         } else {
-            Summary::Extremes { highest, lowest, noisy }
+            Self::Extremes { highest, lowest, noisy }
         }
-    }
-
-    /// The share by which the widest interval extends above its ratio; 0 without intervals.
-    pub fn margin(&self) -> f64 {
-        self.ratios.iter().map(Ratio::margin).fold(0.0, f64::max)
     }
 }
 
-impl Ratio {
-    pub const fn value(&self) -> f64 {
-        self.estimate.median
-    }
+fn are_alike(left: &Outcome, right: &Outcome) -> bool {
+    let direction = |outcome: &Outcome| match outcome.ratio.standing_as_measured(false) {
+        Standing::Uncertain => Standing::Tied,
+        standing @ (Standing::Ahead | Standing::Behind | Standing::Tied) => standing,
+    };
+    direction(left) == direction(right)
+        && left.ratio.bounded == right.ratio.bounded
+        && routes(left).eq(routes(right))
+}
 
-    fn margin(&self) -> f64 {
-        match self.estimate.high {
-            Some(high) if self.value() > 0.0 => high / self.value() - 1.0,
-            Some(_) | None => 0.0,
-        }
-    }
-
-    pub fn is_noise(&self) -> bool {
-        let interval = self.estimate.low.zip(self.estimate.high);
-        interval.is_some_and(|(low, high)| (low..=high).contains(&1.0))
-            && self.standing() != Standing::Tied
-    }
-
-    /// Here a system is ahead if its value is greater, whether or not that is better.
-    fn standing(&self) -> Standing {
-        Standing::new(&self.estimate, self.value().ln())
-    }
-
-    fn is_like(&self, other: &Self) -> bool {
-        let direction = |ratio: &Self| match ratio.standing() {
-            Standing::Uncertain => Standing::Tied,
-            standing @ (Standing::Ahead | Standing::Behind | Standing::Tied) => standing,
-        };
-        direction(self) == direction(other)
-            && self.bounded == other.bounded
-            && self.routes().eq(other.routes())
-    }
-
-    fn routes(&self) -> impl Iterator<Item = &Condition> {
-        let conditions = self.conditions.iter();
-        conditions.filter(|condition| condition.is_of("write_to") || condition.is_of("read_from"))
-    }
+fn routes(outcome: &Outcome) -> impl Iterator<Item = &Condition> {
+    let conditions = outcome.conditions.iter();
+    conditions.filter(|condition| condition.is_of(ROUTE) || condition.is_of("read_from"))
 }

@@ -4,20 +4,20 @@ use super::*;
 use crate::analysis::configurations::Configurations;
 use crate::analysis::costs::Prices;
 use crate::analysis::figure::FigureAnalysis;
-use crate::analysis::point::PointSummary;
 use crate::analysis::samples::LossSweep;
+use crate::comparisons::Weakness;
 use crate::figures::samples;
+use crate::points::PointTable;
 use crate::trials::Trial;
 use distkv_experiment::sample::sample;
 use distkv_experiment::{DiskFailures, Experiment, TrialResult};
 
 fn from_rows(experiment: &Experiment, results: &[TrialResult]) -> Contrasts {
     let trials = Trial::from_results(results);
-    let trials: Vec<&Trial> = trials.iter().collect();
-    let points = PointSummary::for_experiment(experiment, &trials);
+    let points = PointTable::new(&trials);
     let prices = Prices::built_in().unwrap();
-    let rows = Configurations::new(experiment, &points, DiskFailures::default(), &prices);
-    Contrasts::from_rows(&rows.unwrap())
+    let rows = Configurations::new(experiment, &points.of("X"), DiskFailures::default(), &prices);
+    Contrasts::from_configurations(&rows.unwrap())
 }
 
 fn of_sweep(sweep: &LossSweep) -> Contrasts {
@@ -27,13 +27,17 @@ fn of_sweep(sweep: &LossSweep) -> Contrasts {
 #[test]
 fn ratios_are_a_range_only_if_they_have_one_direction() {
     let ahead = of_sweep(&LossSweep::new(&[("craft", &[2.9, 2.5])]));
-    assert!(matches!(ahead.systems[0].summary(), Summary::Range { clear, .. } if clear.len() == 2));
+    assert!(
+        matches!(Summary::new(&ahead.systems[0]), Summary::Range { clear, .. } if clear.len() == 2)
+    );
 
     let mixed = of_sweep(&LossSweep::new(&[("craft", &[1.3, 1.8, 0.99])]));
-    let Summary::Extremes { highest, lowest, .. } = mixed.systems[0].summary() else {
+    let Summary::Extremes { highest, lowest, .. } = Summary::new(&mixed.systems[0]) else {
         panic!("{mixed:?}")
     };
-    assert!((highest.value() - 1.8).abs() < 0.01 && (lowest.value() - 0.99).abs() < 0.01);
+    assert!(
+        (highest.ratio.value() - 1.8).abs() < 0.01 && (lowest.ratio.value() - 0.99).abs() < 0.01
+    );
 }
 
 #[test]
@@ -75,11 +79,11 @@ fn erasure_coding_is_not_credited_with_the_speedup_of_a_route() {
         }
         let figure = samples::figure(&experiment, &results);
         let analysis = FigureAnalysis::new(&figure);
-        for contrasts in [
-            from_rows(&experiment, &results),
-            Contrasts::from_main_figure(&analysis.datasets[0], &experiment, &[]),
-        ] {
-            let ratios: Vec<f64> = contrasts.ratios().map(|ratio| ratio.value().round()).collect();
+        for contrasts in
+            [from_rows(&experiment, &results), Contrasts::from_figure(&analysis.datasets[0])]
+        {
+            let ratios: Vec<f64> =
+                contrasts.outcomes().map(|outcome| outcome.ratio.value().round()).collect();
             assert_eq!(ratios, [2.0, 2.0], "{axes}: {contrasts:?}");
         }
     }
@@ -104,12 +108,11 @@ fn without_a_baseline_all_ratios_of_a_system_have_the_reference_that_it_names() 
             });
             let figures = sweep.figures();
             let analysis = FigureAnalysis::new(&figures[0]);
-            let contrasts =
-                Contrasts::from_main_figure(&analysis.datasets[0], &sweep.experiment, &[]);
+            let contrasts = Contrasts::from_figure(&analysis.datasets[0]);
             assert_eq!(contrasts.systems.len(), 2, "{contrasts:?}");
             for contrast in &contrasts.systems {
                 let expected: f64 = throughput(&contrast.subject) / throughput(&contrast.reference);
-                for ratio in &contrast.ratios {
+                for Outcome { ratio, .. } in &contrast.outcomes {
                     assert!((ratio.value() / expected - 1.0).abs() < 0.01, "{contrast:?}");
                 }
             }
@@ -119,17 +122,11 @@ fn without_a_baseline_all_ratios_of_a_system_have_the_reference_that_it_names() 
 
 #[test]
 fn an_open_loop_knows_which_systems_are_overloaded() {
-    let sweep = LossSweep::with_fixed("offered_ops_per_s = 100", &[("craft", &[1.0])]);
-    let trials = Trial::from_results(&sweep.results);
-    let trials: Vec<&Trial> = trials.iter().collect();
-    let mut points = PointSummary::for_experiment(&sweep.experiment, &trials);
-    for point in &mut points {
-        point.notes.clear();
-        point.has_unserved_operations = point.parameters().policy == "replicate";
+    let mut sweep = LossSweep::with_fixed("offered_ops_per_s = 100", &[("craft", &[1.0])]);
+    for result in sweep.results.iter_mut().filter(|result| result.trial.config.policy != "craft") {
+        result.phases[1].not_started = 500;
     }
-    let prices = Prices::built_in().unwrap();
-    let rows = Configurations::new(&sweep.experiment, &points, DiskFailures::default(), &prices);
-    let loads = Contrasts::from_rows(&rows.unwrap()).offered_loads;
+    let loads = of_sweep(&sweep).offered_loads;
     let [load] = &loads[..] else { panic!("{loads:?}") };
     assert_eq!(load.overloaded, ["Replication (5x)"]);
     assert_eq!(load.sustaining, ["EC 3+2"]);

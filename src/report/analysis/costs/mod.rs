@@ -1,12 +1,9 @@
-//! The cost of an operation on all nodes together: CPU time, bytes written and sent, and money by a
-//! table of prices.
+//! The price of an operation on all nodes together, by a table of prices for its resources.
 //!
 //! The money is a sum over the measured resources, not a bill: idle machines cost as much.
 
-mod cost;
 mod prices;
 mod rows;
 
-pub use cost::Cost;
 pub use prices::Prices;
-pub use rows::{CostComparison, CostRow, RelativePrice};
+pub use rows::{CostRow, cost_rows};

@@ -1,7 +1,7 @@
 //! The prices of resources, which turn a cost into money.
 
-use super::Cost;
 use crate::analysis::predictions::ClaimsFileError;
+use crate::points::Cost;
 use distkv_experiment::BUILT_IN_PRICES;
 use serde::Deserialize;
 

@@ -1,160 +1,59 @@
 //! The costs at an experiment's points, with their prices relative to the baseline.
 
-use super::{Cost, Prices};
-use crate::analysis::point::{PointSummary, TrialCost};
-use crate::trials::{ParameterList, ParameterValues, baseline};
+use super::Prices;
+use crate::comparisons::{Ratio, baseline};
+use crate::points::{Cost, Point};
+use crate::trials::ParameterList;
 use distkv_experiment::Experiment;
 use distkv_experiment::figure::FigureSpec;
-use distkv_experiment::stats::Estimate;
-use serde_json::Value;
-use std::collections::{BTreeMap, BTreeSet};
-
-/// The costs of an experiment that has a baseline.
-#[derive(Clone, Debug)]
-pub struct CostComparison {
-    /// The baseline, as the experiment file names it.
-    pub baseline: String,
-    pub rows: Vec<CostRow>,
-}
 
 /// The cost of an operation at one point.
 #[derive(Clone, Debug)]
 pub struct CostRow {
     /// The parameters that differ between the points.
     pub parameters: ParameterList,
-    /// The median over the trials.
     pub cost: Cost,
-    pub price_of_million: Option<f64>,
-    pub relative_price: RelativePrice,
-    pub price_of_gb_month: Option<f64>,
+    pub has_baseline: bool,
+    /// The price relative to that of the baseline; None unless some pair of trials has both prices.
+    pub ratio: Option<Ratio>,
 }
 
-/// The price of an operation relative to that of the baseline.
-#[derive(Clone, Copy, Debug)]
-pub enum RelativePrice {
-    /// The point is a baseline itself, or has none.
-    NoBaseline,
-    /// No pair of trials has both prices.
-    Unknown,
-    Ratio(Estimate),
-}
-
-/// The trials that share a row.
-struct Group<'a> {
-    parameters: ParameterValues,
-    by_repeat: BTreeMap<u32, TrialCost<'a>>,
-}
-
-impl CostComparison {
-    /// None if no point can be compared with the baseline.
-    pub fn new(
-        experiment: &Experiment,
-        points: &[PointSummary<'_>],
-        prices: &Prices,
-    ) -> Option<Self> {
-        let name = experiment.baseline.as_deref()?;
-        let groups = groups(points);
-        let varying = varying_keys(&groups);
-        let of_figures = experiment.figures.iter().flat_map(FigureSpec::parameters);
-        let mut shown: Vec<&str> = of_figures.collect();
-        // The baseline's name may be in a parameter that no figure has.
-        for &key in &varying {
-            if groups.iter().any(|group| group.parameters[key] == name) {
-                shown.push(key);
-            }
-        }
-        let mut rows = Vec::new();
-        for group in &groups {
-            let candidates = groups.iter().map(|candidate| (candidate, &candidate.parameters));
-            let baseline = baseline::find(name, &shown, &group.parameters, candidates).found();
-            rows.extend(group.row(&varying, baseline, prices));
-        }
-        if !rows.iter().any(CostRow::has_baseline) {
-            return None;
-        }
-        Some(Self { baseline: name.to_owned(), rows })
+/// A row for each of the `points` that has a cost; None if none can be compared with the baseline.
+pub fn cost_rows(
+    experiment: &Experiment,
+    points: &[&Point<'_>],
+    prices: &Prices,
+) -> Option<Vec<CostRow>> {
+    let name = experiment.baseline.as_deref()?;
+    let mut points = points.to_vec();
+    points.retain(|point| point.cost().is_some());
+    let varying = baseline::varying_keys(&points);
+    points.sort_by_cached_key(|point| {
+        varying.iter().map(|key| format!("{},", point.value(key))).collect::<String>()
+    });
+    let mut shown: Vec<&str> = experiment.figures.iter().flat_map(FigureSpec::parameters).collect();
+    // The baseline's name may be in a parameter that no figure has.
+    shown.extend(varying.iter().filter(|key| points.iter().any(|point| point.value(key) == name)));
+    let trial_prices = |point: &Point<'_>| {
+        point.trial_costs().iter().map(|cost| prices.of_million(cost.as_ref()?)).collect()
+    };
+    let mut rows = Vec::new();
+    for (point, search) in points.iter().zip(baseline::find(name, &shown, &points, |_| ())) {
+        let baseline = search.found().map(|index| points[index]);
+        rows.push(CostRow {
+            parameters: varying.iter().map(|&key| (key, point.value(key).clone())).collect(),
+            cost: point.cost()?,
+            has_baseline: baseline.is_some(),
+            ratio: baseline.and_then(|baseline| Ratio::paired_by(point, baseline, trial_prices)),
+        });
     }
-}
-
-impl CostRow {
-    const fn has_baseline(&self) -> bool {
-        !matches!(self.relative_price, RelativePrice::NoBaseline)
-    }
-}
-
-impl Group<'_> {
-    fn row(
-        &self,
-        varying: &BTreeSet<&str>,
-        baseline: Option<&Self>,
-        prices: &Prices,
-    ) -> Option<CostRow> {
-        let costs: Vec<Cost> = self.by_repeat.values().map(|trial| trial.cost).collect();
-        let cost = Cost::median(&costs)?;
-        Some(CostRow {
-            parameters: varying
-                .iter()
-                .filter_map(|&key| Some((key, self.parameters.get(key)?.clone())))
-                .collect(),
-            cost,
-            price_of_million: prices.of_million(&cost),
-            relative_price: match baseline {
-                Some(baseline) => self.price_relative_to(baseline, prices),
-                None => RelativePrice::NoBaseline,
-            },
-            price_of_gb_month: prices.of_month(&cost),
-        })
-    }
-
-    /// The trials of one repeat form a pair.
-    fn price_relative_to(&self, baseline: &Self, prices: &Prices) -> RelativePrice {
-        let mut pairs = Vec::new();
-        for (repeat, ours) in &self.by_repeat {
-            if let Some(theirs) = baseline.by_repeat.get(repeat)
-                && ours.trial.can_pair_with(theirs.trial)
-                && let Some(price) = prices.of_million(&ours.cost)
-                && let Some(baseline_price) = prices.of_million(&theirs.cost)
-            {
-                pairs.push((price, baseline_price));
-            }
-        }
-        Estimate::of_mean_ratio(&pairs).map_or(RelativePrice::Unknown, RelativePrice::Ratio)
-    }
-}
-
-/// Points share a row if they differ only in what a row cannot name, such as the calibration of the
-/// simulator. Of several trials with one repeat, the last counts.
-fn groups<'a>(points: &[PointSummary<'a>]) -> Vec<Group<'a>> {
-    let mut groups: BTreeMap<String, Group<'a>> = BTreeMap::new();
-    for point in points.iter().filter(|point| !point.trial_costs.is_empty()) {
-        let mut parameters = point.values().clone();
-        parameters.retain(|key, _| key != "seed" && key != "costs");
-        let key = Value::Object(parameters.clone()).to_string();
-        let group = groups.entry(key).or_insert(Group { parameters, by_repeat: BTreeMap::new() });
-        for &trial_cost in &point.trial_costs {
-            let kept = group.by_repeat.entry(trial_cost.trial.repeat()).or_insert(trial_cost);
-            if trial_cost.index > kept.index {
-                *kept = trial_cost;
-            }
-        }
-    }
-    groups.into_values().collect()
-}
-
-/// The parameters that differ between the groups.
-fn varying_keys<'a>(groups: &'a [Group<'_>]) -> BTreeSet<&'a str> {
-    let Some(first) = groups.first() else { return BTreeSet::new() };
-    groups
-        .iter()
-        .flat_map(|group| &group.parameters)
-        .filter(|(key, value)| first.parameters.get(*key) != Some(*value))
-        .map(|(key, _)| key.as_str())
-        .collect()
+    rows.iter().any(|row| row.has_baseline).then_some(rows)
 }
 
 #[cfg(test)]
 mod tests {
     use super::*;
+    use crate::points::PointTable;
     use crate::trials::Trial;
     use distkv_experiment::Parameters;
     use distkv_experiment::sample::sample;
@@ -164,9 +63,7 @@ mod tests {
     }
 
     fn rows(experiment: &Experiment, trials: &[Trial], prices: &Prices) -> Option<Vec<CostRow>> {
-        let trials: Vec<&Trial> = trials.iter().collect();
-        let points = PointSummary::for_experiment(experiment, &trials);
-        Some(CostComparison::new(experiment, &points, prices)?.rows)
+        cost_rows(experiment, &PointTable::new(trials).of(&experiment.id), prices)
     }
 
     fn trial(repeat: u32, policy: &str, value_bytes: u64) -> Trial {
@@ -196,15 +93,13 @@ mod tests {
             };
             rows.iter().find(is_wanted).unwrap()
         };
-        let RelativePrice::Ratio(ratio) = row("craft", 1000).relative_price else {
-            panic!("{rows:?}");
-        };
+        let ratio = row("craft", 1000).ratio.unwrap().estimate;
         // Erasure coding sends five thirds of a value instead of five values.
         for number in [ratio.value(), ratio.low.unwrap(), ratio.high.unwrap()] {
             assert!((number - 0.33).abs() < 0.005, "{ratio:?}");
         }
-        assert!(!row("replicate", 1000).has_baseline());
-        assert!(!row("craft", 9000).has_baseline());
+        assert!(!row("replicate", 1000).has_baseline);
+        assert!(!row("craft", 9000).has_baseline);
     }
 
     #[test]
@@ -219,8 +114,7 @@ mod tests {
                 .map(|trial| Trial::new(sample(id, trial.repeat, trial.config, 900)))
                 .collect();
             let rows = rows(&experiment, &trials, &prices).unwrap();
-            let compared =
-                rows.iter().filter(|row| matches!(row.relative_price, RelativePrice::Ratio(_)));
+            let compared = rows.iter().filter(|row| row.ratio.is_some());
             assert_eq!(compared.count() + baselines, rows.len(), "{id}: {rows:?}");
         }
     }

@@ -1,19 +1,20 @@
-//! The numbers of any kind of figure in one form: observations of systems in scenarios.
+//! The rows of a figure by system and scenario, which is how sentences speak of them.
 //!
 //! A system is what is compared, such as a policy with its code. All other parameters that vary are
 //! conditions, whether they stand on an axis, above a panel or in the legend. A scenario is a list
 //! of conditions.
 
-mod baseline;
-mod reader;
+mod grouping;
 
-use crate::figures::{Axis, Figure, Panel, Series, Split};
+use crate::comparisons::Weakness;
+use crate::figures::{Axis, Figure, Panel, Plot, Row, Series, Split};
+use crate::format::Bounded;
 use crate::names::{legend_name, parameter_text, plain_value};
-use crate::trials::{Note, ParameterList, matches};
+use crate::trials::{ParameterList, matches};
 use distkv_experiment::figure::Adjusted;
 use distkv_experiment::metric::Metric;
-use distkv_experiment::stats::Estimate;
 use serde_json::Value;
+use std::collections::{BTreeMap, BTreeSet};
 
 /// The numbers of a figure, or of one of its panels if each has a metric of its own.
 #[derive(Debug)]
@@ -28,10 +29,8 @@ pub struct Dataset<'a> {
     pub observations: Vec<Observation<'a>>,
     /// The index of the system that is the baseline, if exactly one is.
     pub baseline: Option<usize>,
-    /// True if the scenarios lie along one numeric axis.
-    pub is_ordered: bool,
-    /// True if each observation that has a baseline has a ratio.
-    pub is_paired: bool,
+    /// The index of the first observation of each system in each scenario.
+    indices: BTreeMap<(usize, usize), usize>,
 }
 
 /// What the values of a dataset are.
@@ -72,24 +71,14 @@ pub enum Condition {
     },
 }
 
-/// The value of one system in one scenario, both given by their indices.
+/// The row of one system in one scenario, both given by their indices.
 #[derive(Clone, Debug)]
 pub struct Observation<'a> {
     pub system: usize,
     pub scenario: usize,
     /// Its series, if that consists of its system and some of its conditions.
     pub series_with_conditions: Option<&'a Series>,
-    pub value: Estimate,
-    /// The ratio to its baseline, from paired trials.
-    pub ratio: Option<Estimate>,
-    /// The reasons for which it is no plain measurement.
-    pub flaws: Vec<Note>,
-    /// True if it is the baseline of another observation.
-    pub is_baseline: bool,
-    /// True if its value is only a lower bound.
-    pub is_lower_bound: bool,
-    /// True if the value of its baseline is only a lower bound.
-    pub has_bounded_baseline: bool,
+    pub row: &'a Row,
 }
 
 impl<'a> Dataset<'a> {
@@ -100,7 +89,7 @@ impl<'a> Dataset<'a> {
 
     /// The highest load that each system serves; None unless `figure` shows latencies up to overload.
     pub(super) fn of_served_load(figure: &'a Figure) -> Option<Self> {
-        if !figure.panels.iter().any(reader::is_under_rising_load) {
+        if !figure.panels.iter().any(grouping::is_under_rising_load) {
             return None;
         }
         Some(Self { measure: Measure::ServedLoad, ..Self::empty(figure, None) }.with_all_panels())
@@ -109,7 +98,7 @@ impl<'a> Dataset<'a> {
     fn with_all_panels(mut self) -> Self {
         let figure = self.figure;
         for panel in &figure.panels {
-            reader::read(&mut self, panel, panel_condition(figure, panel));
+            grouping::add_rows(&mut self, panel, panel_condition(figure, panel).as_ref());
         }
         self.finished()
     }
@@ -117,22 +106,32 @@ impl<'a> Dataset<'a> {
     /// The dataset of a panel that has a metric of its own.
     pub(super) fn from_panel(figure: &'a Figure, panel: &'a Panel) -> Self {
         let mut dataset = Self::empty(figure, Some(panel));
-        reader::read(&mut dataset, panel, None);
+        grouping::add_rows(&mut dataset, panel, None);
         dataset.finished()
     }
 
     fn empty(figure: &'a Figure, panel: Option<&'a Panel>) -> Self {
-        let style = panel.map_or(&figure.style, |panel| &panel.style);
+        let first = panel.unwrap_or_else(|| figure.first_panel());
+        let measure = match first.plot {
+            Plot::Distributions => Measure::Median,
+            Plot::Surface(_) => Measure::Ratio,
+            Plot::Points(_) | Plot::Stacked(_) | Plot::Timelines(_) => {
+                if first.style.ratio {
+                    Measure::Ratio
+                } else {
+                    Measure::Metric
+                }
+            }
+        };
         Self {
             figure,
             panel,
-            measure: if style.ratio { Measure::Ratio } else { Measure::Metric },
+            measure,
             systems: Vec::new(),
             scenarios: Vec::new(),
             observations: Vec::new(),
             baseline: None,
-            is_ordered: false,
-            is_paired: false,
+            indices: BTreeMap::new(),
         }
     }
 
@@ -143,7 +142,12 @@ impl<'a> Dataset<'a> {
         for scenario in &mut self.scenarios {
             scenario.retain(|condition| !common.contains(condition));
         }
-        self.baseline = baseline::find(&self);
+        let has_one_baseline = self.panel.is_some() || !self.figure.has_several_baselines();
+        let of_baselines = self.observations.iter().filter(|found| found.row.pairing.is_baseline);
+        let systems: BTreeSet<usize> = of_baselines.map(|found| found.system).collect();
+        if systems.len() == 1 && has_one_baseline && !self.has_several_baselines() {
+            self.baseline = systems.first().copied();
+        }
         self
     }
 
@@ -167,12 +171,6 @@ impl<'a> Dataset<'a> {
     /// The baseline as a sentence names it.
     pub fn baseline_name(&self) -> &'a str {
         self.panel.map_or_else(|| self.figure.baseline_name(), Panel::baseline_name)
-    }
-
-    /// The value of a parameter by which the experiment file selects the baseline.
-    pub fn baseline_selector(&self) -> Option<&'a str> {
-        let panels = self.panel.map_or(&self.figure.panels[..], std::slice::from_ref);
-        panels.iter().find_map(|panel| Some(panel.baseline.as_ref()?.selector.as_str()))
     }
 
     /// The name of the system with this index.
@@ -209,12 +207,21 @@ impl<'a> Dataset<'a> {
 
     /// True if paired trials have given ratios to the baseline.
     pub fn has_ratios(&self) -> bool {
-        self.observations.iter().any(|observation| observation.ratio.is_some())
+        self.observations.iter().any(|observation| observation.row.ratio.is_some())
     }
 
     pub fn observation(&self, system: usize, scenario: usize) -> Option<&Observation<'a>> {
-        let mut observations = self.observations.iter();
-        observations.find(|found| found.system == system && found.scenario == scenario)
+        Some(&self.observations[*self.indices.get(&(system, scenario))?])
+    }
+
+    /// The observations of the system with this index.
+    pub fn of_system(&self, system: usize) -> impl Iterator<Item = &Observation<'a>> {
+        self.observations.iter().filter(move |observation| observation.system == system)
+    }
+
+    /// A failure that the system with this index does not survive, and its baseline does.
+    pub fn weakness(&self, system: usize) -> Option<Weakness> {
+        self.of_system(system).find_map(|observation| observation.row.pairing.weakness)
     }
 
     pub fn conditions(&self, observation: &Observation<'_>) -> &[Condition] {
@@ -259,6 +266,16 @@ impl<'a> Dataset<'a> {
             Some(panel) => panel.common_value(key),
             None => self.figure.common_value(key),
         }
+    }
+}
+
+impl Observation<'_> {
+    pub const fn value(&self) -> f64 {
+        self.row.y.value()
+    }
+
+    pub fn is_lower_bound(&self) -> bool {
+        self.row.bounded() == Bounded::AtLeast
     }
 }
 
@@ -325,8 +342,31 @@ mod tests {
         assert_eq!(Dataset::from_figure(&figure).measure, Measure::Metric);
         let dataset = Dataset::of_served_load(&figure).unwrap();
         let served: Vec<f64> =
-            dataset.observations.iter().map(|observation| observation.value.value()).collect();
+            dataset.observations.iter().map(|observation| observation.value()).collect();
         assert_eq!(dataset.measure, Measure::ServedLoad);
         assert_eq!(served, [600.0; 2]);
+    }
+
+    #[test]
+    fn the_baseline_is_found_whatever_its_name_and_the_kind_of_figure() {
+        for block in [
+            "x = 'value_bytes'",
+            "x = 'value_bytes'\nnames = { replicate = 'coded 3+2', craft = '5 copies' }",
+            "kind = 'timeline'",
+            "kind = 'timeline'\nnames = { replicate = 'Base' }",
+        ] {
+            let experiment = experiment(&format!("y = 'throughput'\n{block}"));
+            let figure = figure(&experiment, &results(&[(1024, 0.0)]));
+            let dataset = Dataset::from_figure(&figure);
+            let system = &dataset.systems[dataset.baseline.unwrap()];
+            assert_eq!(system.parameters.get("policy").unwrap(), "replicate", "{block}");
+        }
+    }
+
+    #[test]
+    fn a_figure_of_ratios_has_no_system_for_its_baseline() {
+        let experiment = experiment("x = 'value_bytes'\ny = 'throughput'\nratio = true");
+        let figure = figure(&experiment, &results(&[(1024, 0.0)]));
+        assert_eq!(Dataset::from_figure(&figure).baseline, None);
     }
 }

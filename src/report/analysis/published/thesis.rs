@@ -1,10 +1,10 @@
-//! Tells from the trials of a run's figures which findings of the thesis it reproduces.
+//! Tells from the points of a run's figures which findings of the thesis it reproduces.
 
 use super::has_series_of;
 use crate::figures::published::thesis::{self, CODED, LARGE_BYTES, Latencies, REPLICATED};
 use crate::figures::published::{Publication, PublishedSystem};
 use crate::figures::{Figure, Panel, Plot};
-use crate::trials::{Trial, TrialGroup};
+use crate::points::Point;
 use distkv_experiment::metric::{Metric, Statistic};
 use distkv_experiment::quantity::{GET, PUT};
 use std::ops::RangeInclusive;
@@ -56,9 +56,9 @@ struct Sample {
 
 impl Reproduction {
     /// None unless these are the figures of the thesis's experiment.
-    pub fn new(figures: &[&Figure], trials: &[&Trial]) -> Option<Self> {
-        let writes = operation_samples(figures, trials, PUT)?;
-        let reads = operation_samples(figures, trials, GET).unwrap_or_default();
+    pub fn new(figures: &[&Figure], points: &[&Point<'_>]) -> Option<Self> {
+        let writes = operation_samples(figures, points, PUT)?;
+        let reads = operation_samples(figures, points, GET).unwrap_or_default();
         let (large, small): (Vec<Sample>, Vec<Sample>) =
             writes.into_iter().partition(|sample| sample.is_large);
         let mut over_bound = Vec::new();
@@ -114,17 +114,18 @@ impl TestedFinding {
 }
 
 impl Sample {
-    /// The sample of `trials`, which all have one bandwidth and value size. None unless both we and
+    /// The sample of `points`, which all have one bandwidth and value size. None unless both we and
     /// the thesis have both systems there, and both have a bound.
-    fn new(metric: &Metric, trials: &[&Trial]) -> Option<Self> {
-        let first = trials.first()?;
+    fn new(metric: &Metric, points: &[&Point<'_>]) -> Option<Self> {
+        let first = points.first()?;
         let rate_mbit = first.parameters().rate_mbit;
         let value_bytes = first.value("value_bytes").as_f64()?;
-        let coded = trials_of(CODED, trials);
-        let replicated = trials_of(REPLICATED, trials);
+        let coded = point_of(CODED, points)?;
+        let replicated = point_of(REPLICATED, points)?;
         let is_write = metric.latency()?.0 == PUT;
-        let bound =
-            |trials: &[&Trial]| trials.first()?.with_measured_links().least_latency_ms(is_write);
+        let bound = |point: &Point<'_>| {
+            point.first_trial().with_measured_links().least_latency_ms(is_write)
+        };
         Some(Self {
             rate_mbit,
             is_large: value_bytes >= LARGE_BYTES,
@@ -133,7 +134,7 @@ impl Sample {
                 replicated: replicated.estimate(metric)?.value(),
             },
             theirs: thesis::latencies(metric, rate_mbit, value_bytes)?,
-            bounds: Latencies { coded: bound(&coded)?, replicated: bound(&replicated)? },
+            bounds: Latencies { coded: bound(coded)?, replicated: bound(replicated)? },
         })
     }
 }
@@ -142,7 +143,7 @@ impl Sample {
 /// bandwidth, in a panel for each value size or in a map for each operation.
 fn operation_samples(
     figures: &[&Figure],
-    trials: &[&Trial],
+    points: &[&Point<'_>],
     operation: &str,
 ) -> Option<Vec<Sample>> {
     for figure in figures.iter().filter(|figure| has_series_of(figure, Publication::Thesis)) {
@@ -153,7 +154,7 @@ fn operation_samples(
                 && panel.metric.latency() == Some((operation, Statistic::Mean))
                 && panel.x_axis.key == "rate_mbit"
             {
-                samples.extend(panel_samples(panel, trials));
+                samples.extend(panel_samples(panel, points));
             }
         }
         if !samples.is_empty() {
@@ -163,22 +164,22 @@ fn operation_samples(
     None
 }
 
-fn panel_samples(panel: &Panel, trials: &[&Trial]) -> Vec<Sample> {
-    let mut plotted = trials.to_vec();
-    plotted.retain(|trial| panel.origin.trial_ids.contains(&trial.result().id));
-    let conditions =
-        |trial: &&Trial| (trial.parameters().value_bytes, trial.parameters().rate_mbit.to_bits());
+fn panel_samples(panel: &Panel, points: &[&Point<'_>]) -> Vec<Sample> {
+    let mut plotted = points.to_vec();
+    plotted.retain(|point| panel.origin.has(point));
+    let conditions = |point: &&Point<'_>| {
+        (point.parameters().value_bytes, point.parameters().rate_mbit.to_bits())
+    };
     plotted.sort_by_key(conditions);
     let points = plotted.chunk_by(|left, right| conditions(left) == conditions(right));
-    points.filter_map(|trials| Sample::new(&panel.metric, trials)).collect()
+    points.filter_map(|points| Sample::new(&panel.metric, points)).collect()
 }
 
-/// The measured trials of `system`, or else its simulated ones.
-fn trials_of<'a>(system: PublishedSystem, trials: &[&'a Trial]) -> TrialGroup<'a> {
-    let mut own = trials.to_vec();
-    own.retain(|trial| system.parameters.iter().all(|(key, value)| trial.value(key) == value));
-    let is_simulated = own.iter().all(|trial| trial.is_simulated());
-    own.into_iter().filter(|trial| trial.is_simulated() == is_simulated).collect()
+/// The measured point of `system`, or else its simulated one.
+fn point_of<'a>(system: PublishedSystem, points: &[&'a Point<'a>]) -> Option<&'a Point<'a>> {
+    let mut own = points.to_vec();
+    own.retain(|point| system.parameters.iter().all(|(key, value)| point.value(key) == value));
+    own.into_iter().min_by_key(|point| point.is_simulated())
 }
 
 fn at_rates(samples: &[Sample], rates_mbit: RangeInclusive<f64>) -> Vec<Sample> {

@@ -1,9 +1,9 @@
 //! Interference, such as CPU steal or other processes, and whether it has affected a result.
 
+use crate::points::PointTable;
 use crate::trials::{Note, Trial, peak_metric};
 use distkv_experiment::metric::Metric;
 use distkv_experiment::quantity::{ALL_KINDS, LINK_USE_SHARE};
-use std::collections::BTreeMap;
 
 /// Interference affects a point if it slows the point down by more than this factor.
 const TOLERATED_SLOWDOWN: f64 = 1.05;
@@ -19,18 +19,13 @@ pub struct Interference {
 }
 
 impl Interference {
-    /// None if none of the `valid` trials has `remark`.
-    pub(super) fn new(valid: &[&Trial], remark: Note) -> Option<Self> {
-        let trials = valid.iter().filter(|trial| trial.has_remark(remark)).count();
-        if trials == 0 {
-            return None;
-        }
-        let mut points: BTreeMap<(&str, &str), Vec<&Trial>> = BTreeMap::new();
-        for trial in valid {
-            points.entry((trial.experiment(), trial.point_key())).or_default().push(trial);
-        }
-        let affected_points = points.values().filter(|point| is_affected(point, remark)).count();
-        Some(Self { trials, affected_points })
+    /// None if no valid trial of the `points` has `remark`.
+    pub(super) fn new(points: &PointTable<'_>, remark: Note) -> Option<Self> {
+        let valid = points.all().flat_map(|point| &point.trials);
+        let trials = valid.filter(|trial| trial.has_remark(remark)).count();
+        let affected_points =
+            points.all().filter(|point| is_affected(&point.trials, remark)).count();
+        (trials > 0).then_some(Self { trials, affected_points })
     }
 }
 
@@ -132,7 +127,8 @@ mod tests {
     #[test]
     fn a_point_is_affected_if_it_is_slower_or_has_no_quiet_trial() {
         let affected = |trials: &[&Trial]| {
-            Interference::new(trials, Note::OTHER_PROCESSES).map(|found| found.affected_points)
+            let points = PointTable::new(trials.iter().copied());
+            Interference::new(&points, Note::OTHER_PROCESSES).map(|found| found.affected_points)
         };
         let quiet = trial(1000, 0.0);
         assert_eq!(affected(&[&quiet]), None);

@@ -9,6 +9,7 @@ pub use interference::Interference;
 pub use noise::NoiseFloor;
 pub use simulation::{ModelError, Regime, Simulation};
 
+use crate::points::PointTable;
 use crate::trials::{Note, Trial};
 use distkv_experiment::metric::Metric;
 use distkv_experiment::quantity::{LINEARIZABLE_COUNT, STOLEN_SHARE};
@@ -65,7 +66,8 @@ pub struct Histories {
 }
 
 impl Quality {
-    pub fn new(trials: &[Trial]) -> Self {
+    /// `points` are those of `trials`.
+    pub fn new(trials: &[Trial], points: &PointTable<'_>) -> Self {
         let valid: Vec<&Trial> = trials.iter().filter(|trial| trial.is_valid()).collect();
         let mut distortions = BTreeMap::new();
         for distortion in valid.iter().flat_map(|trial| trial.distortions()) {
@@ -81,8 +83,8 @@ impl Quality {
             distortions,
             beyond_bound_count: beyond_bound.count(),
             unlike_trace: UnlikeTrace::new(&valid),
-            cpu_steal: CpuSteal::new(&valid),
-            other_processes: Interference::new(&valid, Note::OTHER_PROCESSES),
+            cpu_steal: CpuSteal::new(&valid, points),
+            other_processes: Interference::new(points, Note::OTHER_PROCESSES),
             histories: Histories::new(trials),
             noise_floor: NoiseFloor::new(&valid),
             simulation: Simulation::new(trials),
@@ -99,11 +101,11 @@ impl UnlikeTrace {
 }
 
 impl CpuSteal {
-    fn new(trials: &[&Trial]) -> Option<Self> {
+    fn new(trials: &[&Trial], points: &PointTable<'_>) -> Option<Self> {
         let shares =
             trials.iter().filter_map(|trial| trial.run()?.numbers.get(STOLEN_SHARE).copied());
         Some(Self {
-            interference: Interference::new(trials, Note::STOLEN)?,
+            interference: Interference::new(points, Note::STOLEN)?,
             greatest_share: shares.reduce(f64::max)?,
         })
     }
@@ -136,10 +138,10 @@ mod tests {
             result.phases[1].numbers.insert(STOLEN_SHARE.to_owned(), share);
             Trial::new(result)
         });
-        let quality = Quality::new(&trials);
+        let quality = Quality::new(&trials, &PointTable::new(&trials));
         assert_eq!(quality.valid_count, 3);
         let interference = Interference { trials: 2, affected_points: 0 };
         assert_eq!(quality.cpu_steal, Some(CpuSteal { interference, greatest_share: 0.4 }));
-        assert_eq!(Quality::new(&trials[..1]).cpu_steal, None);
+        assert_eq!(Quality::new(&trials[..1], &PointTable::new(&trials[..1])).cpu_steal, None);
     }
 }

@@ -1,6 +1,7 @@
 //! Break-even figures of made-up sweeps, for the tests of this layer and those above it.
 
 use crate::figures::{Figure, build_all};
+use crate::points::PointTable;
 use crate::trials::Trial;
 use distkv_experiment::sample::sample;
 use distkv_experiment::{Experiment, Parameters, StoredLatency};
@@ -34,7 +35,7 @@ pub fn figure(keys: &str, fixed_ms: impl Fn(&Parameters) -> f64) -> Figure {
         result.phases[1].latency.insert("put".to_owned(), StoredLatency::of(&histogram).unwrap());
         trials.push(Trial::new(result));
     }
-    let figures = build_all(&experiments, &trials).unwrap();
+    let figures = build_all(&experiments, &PointTable::new(&trials)).unwrap();
     figures.into_iter().find(|figure| figure.id == "x-break-even").unwrap()
 }
 

@@ -1,6 +1,7 @@
 //! The values that a parameter takes, in the order in which axes, panels and legends show them.
 
-use crate::trials::{Trial, same};
+use crate::points::Point;
+use crate::trials::same;
 use distkv_core::config::NamedPolicy;
 use distkv_core::types::Code;
 use distkv_experiment::{BaselineBy, Experiment};
@@ -30,11 +31,11 @@ struct NameRank {
     text: String,
 }
 
-/// The distinct values of `key` among `trials`: numbers by size, codes after their baselines, known
+/// The distinct values of `key` among `points`: numbers by size, codes after their baselines, known
 /// names in the order that readers expect, and others in that of the experiment's file.
-pub fn measured_values(experiment: &Experiment, key: &str, trials: &[&Trial]) -> Vec<Value> {
+pub fn measured_values(experiment: &Experiment, key: &str, points: &[&Point<'_>]) -> Vec<Value> {
     let mut values: Vec<&Value> = Vec::new();
-    for value in trials.iter().map(|trial| trial.value(key)) {
+    for value in points.iter().map(|point| point.value(key)) {
         if !values.iter().any(|known| same(known, value)) {
             values.push(value);
         }
@@ -44,7 +45,7 @@ pub fn measured_values(experiment: &Experiment, key: &str, trials: &[&Trial]) ->
         let text = value.as_str().map_or_else(|| value.to_string(), str::to_owned);
         let code = text.parse::<Code>().ok();
         NameRank {
-            code: code.map(|code| (tolerated(key, value, trials), code.n(), code.k())),
+            code: code.map(|code| (tolerated(key, value, points), code.n(), code.k())),
             customary: customary_rank(&text),
             in_file: position(&in_file, value),
             text,
@@ -58,11 +59,11 @@ pub fn measured_values(experiment: &Experiment, key: &str, trials: &[&Trial]) ->
 }
 
 /// The failures that a code tolerates, if its baseline is the replication that tolerates as many.
-fn tolerated(key: &str, code: &Value, trials: &[&Trial]) -> Option<u32> {
-    trials
+fn tolerated(key: &str, code: &Value, points: &[&Point<'_>]) -> Option<u32> {
+    points
         .iter()
-        .filter(|trial| trial.value(key) == code)
-        .map(|trial| trial.parameters())
+        .filter(|point| point.value(key) == code)
+        .map(|point| point.parameters())
         .filter(|parameters| parameters.baseline_by == BaselineBy::Tolerance)
         .filter_map(|parameters| parameters.tolerated())
         .max()
@@ -99,4 +100,18 @@ pub fn values_in_file(experiment: &Experiment, key: &str) -> Vec<Value> {
         }
     }
     values
+}
+
+/// The `points` with each value of `key`, in the order of these values. For an empty `key`, all
+/// points have the same null value.
+pub fn split_by<'a>(
+    experiment: &Experiment,
+    key: &str,
+    points: &[&'a Point<'a>],
+) -> Vec<(Value, Vec<&'a Point<'a>>)> {
+    let with_value = |value: Value| {
+        let own = points.iter().copied().filter(|point| same(point.value(key), &value)).collect();
+        (value, own)
+    };
+    measured_values(experiment, key, points).into_iter().map(with_value).collect()
 }

@@ -1,32 +1,33 @@
 //! Pairs each point of a panel with its baseline.
 
 use super::grid::{Cell, Grid, Group};
-use crate::figures::{Baseline, BaselineSize};
+use crate::comparisons::Weakness;
+use crate::comparisons::baseline::{self, MissingBaseline, Search};
+use crate::figures::{Baseline, BaselineSize, Pairing, Place, Row, SameRoute};
 use crate::names::{condition_text, policy_text, series_name};
-use crate::trials::baseline::{self, MissingBaseline, Search};
-use crate::trials::{ParameterList, Trial, TrialGroup};
+use crate::points::Point;
+use crate::trials::{ParameterList, Trial};
 use distkv_experiment::figure::FigureSpec;
+use distkv_experiment::stats::Estimate;
 use distkv_experiment::{BaselineBy, Experiment, terms};
 use distkv_store::system::quoting::one_line;
 use serde_json::Value;
-use std::collections::BTreeSet;
+use std::cell::LazyCell;
+use std::collections::{BTreeMap, BTreeSet};
 
-/// The baseline comes first among the series, so this many points are enough to explain its absence.
-const EXPLAINING_POINTS_MAX: usize = 100;
-
-/// The trials of one series at one position.
+/// The point of one series at one position.
 #[derive(Clone, Copy)]
 pub struct GridPoint<'g, 'a> {
     /// The index of `group` in the grid.
     pub series: usize,
     pub group: &'g Group<'a>,
     pub cell: Cell,
-    pub trials: &'g TrialGroup<'a>,
+    pub point: &'g Point<'a>,
 }
 
 #[derive(Clone, Copy)]
 pub struct Pair<'g, 'a> {
-    pub point: GridPoint<'g, 'a>,
+    pub subject: GridPoint<'g, 'a>,
     pub baseline: GridPoint<'g, 'a>,
 }
 
@@ -43,60 +44,86 @@ pub struct Baselines<'g, 'a> {
     /// By series and position.
     pub pairs: Vec<Pair<'g, 'a>>,
     pub unpaired: Vec<Unpaired>,
+    /// By series and cell, the baseline of a point and how it relates to that.
+    pairings: BTreeMap<(usize, Cell), (Option<&'g Point<'a>>, Pairing)>,
 }
 
 impl<'g, 'a> Baselines<'g, 'a> {
     pub fn find(experiment: &Experiment, spec: &FigureSpec, grid: &'g Grid<'a>) -> Self {
         let mut baselines = Self::default();
         let Some(name) = experiment.baseline.as_deref() else { return baselines };
-        let mut points = Vec::new();
+        let mut members = Vec::new();
         for (series, group) in grid.groups.iter().enumerate() {
-            for (&cell, trials) in &group.cells {
-                points.push(GridPoint { series, group, cell, trials });
+            for (&cell, point) in &group.cells {
+                members.push(GridPoint { series, group, cell, point });
             }
         }
+        let points: Vec<&Point<'_>> = members.iter().map(|member| member.point).collect();
         let x_key = if ["k", "m"].contains(&spec.x.as_str()) { "code" } else { &spec.x };
         let shown: Vec<&str> = spec.series.iter().map(String::as_str).chain([x_key]).collect();
         let may_differ_in_x = ["code", "nodes", "write_to", "store"].contains(&x_key)
             || grid.x_axis.values.iter().any(|x| x.value == name);
         // Simulated series are compared with simulated ones, unless the figure compares targets.
         let compares_targets = shown.contains(&"target");
-        for &point in &points {
-            let near = points.iter().filter(|other| {
-                (compares_targets || other.group.is_simulated == point.group.is_simulated)
-                    && other.cell.y == point.cell.y
-                    && (may_differ_in_x || other.cell.x == point.cell.x)
-            });
-            let reason = match point.search(name, &shown, near) {
-                Search::Found(baseline) => {
-                    baselines.pairs.push(Pair { point, baseline });
-                    continue;
-                }
-                Search::Missing(reason) => reason,
-                // A baseline elsewhere in the figure does not fit, but shows what is lacking here.
-                Search::NotNeeded => {
-                    match point.search(name, &shown, points.iter().take(EXPLAINING_POINTS_MAX)) {
-                        Search::Missing(reason) => reason,
-                        Search::Found(_) | Search::NotNeeded => continue,
-                    }
-                }
-            };
-            let x_text = &grid.x_axis.values[point.cell.x].text;
-            let point = format!("{} at {x_text}", point.group.legend());
-            baselines.unpaired.push(Unpaired { point, reason });
+        let scope = |index: usize| {
+            let GridPoint { group, cell, .. } = members[index];
+            (group.is_simulated && !compares_targets, cell.y, (!may_differ_in_x).then_some(cell.x))
+        };
+        let searches = baseline::find(name, &shown, &points, scope);
+        // A baseline elsewhere in the figure does not fit, but shows what is lacking.
+        let anywhere = LazyCell::new(|| baseline::find(name, &shown, &points, |_| ()));
+        for (index, (search, &subject)) in searches.iter().zip(&members).enumerate() {
+            if let Some(found) = search.found() {
+                baselines.pairs.push(Pair { subject, baseline: members[found] });
+            } else if let Search::Missing(reason) =
+                if *search == Search::Absent { &anywhere[index] } else { search }
+            {
+                let x_text = &grid.x_axis.values[subject.cell.x].text;
+                let point = format!("{} at {x_text}", subject.group.legend());
+                baselines.unpaired.push(Unpaired { point, reason: reason.clone() });
+            }
         }
+        let on_same_route = baseline::find_on_same_route(name, &shown, &points, scope);
+        baselines.add_pairings(&members, &searches, &on_same_route);
         baselines
     }
 
-    /// The baseline of the point of `series` at `position`.
-    pub fn baseline_of(&self, series: usize, position: usize) -> Option<&TrialGroup<'a>> {
-        let pair = self.pairs.iter().find(|pair| pair.point.is_at(series, position))?;
-        Some(pair.baseline.trials)
+    /// `searches` and `on_same_route` have a result for each of the `members`.
+    fn add_pairings(
+        &mut self,
+        members: &[GridPoint<'g, 'a>],
+        searches: &[Search],
+        on_same_route: &[Search],
+    ) {
+        let used: BTreeSet<usize> = searches.iter().filter_map(Search::found).collect();
+        for (index, member) in members.iter().enumerate() {
+            let found = searches[index].found();
+            let baseline = found.map(|found| members[found].point);
+            let pairing = Pairing {
+                // Without any pair, the points that have the baseline's name count.
+                is_baseline: used.contains(&index)
+                    || used.is_empty() && searches[index] == Search::Itself,
+                weakness: baseline
+                    .and_then(|other| Weakness::new(member.point.parameters(), other.parameters())),
+                same_route: match on_same_route[index].found() {
+                    same if same == found => SameRoute::Baseline,
+                    Some(other) => SameRoute::Series(members[other].series),
+                    None => SameRoute::Missing,
+                },
+            };
+            self.pairings.insert((member.series, member.cell), (baseline, pairing));
+        }
     }
 
-    /// True if the point of `series` at `position` is the baseline of another.
-    pub fn is_baseline(&self, series: usize, position: usize) -> bool {
-        self.pairs.iter().any(|pair| pair.baseline.is_at(series, position))
+    /// The baseline of the point of `series` in `cell`.
+    pub fn baseline_of(&self, series: usize, cell: Cell) -> Option<&'g Point<'a>> {
+        self.pairings.get(&(series, cell))?.0
+    }
+
+    /// A row for the point of `series` in `cell`, without a ratio.
+    pub fn row(&self, series: usize, cell: Cell, place: Place, y: Estimate) -> Row {
+        let pairing = self.pairings.get(&(series, cell)).map(|(_, pairing)| *pairing);
+        Row { position: cell.x, pairing: pairing.unwrap_or_default(), ..Row::new(series, place, y) }
     }
 
     /// Describes the baseline that the experiment file calls `selector`.
@@ -104,10 +131,9 @@ impl<'g, 'a> Baselines<'g, 'a> {
         let given_name = spec.adjusted.names.get(selector).map(|name| one_line(name));
         let is_plain_replication = given_name.is_none() && selector == "replicate";
         let trials: Vec<&Trial> =
-            self.pairs.iter().flat_map(|pair| pair.baseline.trials.iter().copied()).collect();
+            self.pairs.iter().map(|pair| pair.baseline.point.first_trial()).collect();
         let mut baseline = Baseline {
             name: given_name.unwrap_or_else(|| selector_text(selector, &trials)),
-            selector: selector.to_owned(),
             sizes: self.sizes(),
         };
         if !baseline.sizes.is_empty() {
@@ -130,15 +156,16 @@ impl<'g, 'a> Baselines<'g, 'a> {
     /// The series that is the baseline of all other series, if one is.
     fn only_series(&self) -> Option<&Group<'a>> {
         let group = self.pairs.first()?.baseline.group;
-        let is_only = self.pairs.iter().all(|Pair { point, baseline }| {
-            baseline.group.name == group.name && baseline.group.parameters != point.group.parameters
+        let is_only = self.pairs.iter().all(|Pair { subject, baseline }| {
+            baseline.group.name == group.name
+                && baseline.group.parameters != subject.group.parameters
         });
         is_only.then_some(group)
     }
 
     /// The size of each system's baseline; empty if all have the same.
     fn sizes(&self) -> Vec<BaselineSize> {
-        let baseline_nodes = |pair: &Pair<'_, '_>| pair.baseline.trials[0].parameters().nodes;
+        let baseline_nodes = |pair: &Pair<'_, '_>| pair.baseline.point.parameters().nodes;
         let distinct: BTreeSet<u8> = self.pairs.iter().map(baseline_nodes).collect();
         if distinct.len() < 2 {
             return Vec::new();
@@ -146,7 +173,7 @@ impl<'g, 'a> Baselines<'g, 'a> {
         let mut sizes = BTreeSet::new();
         for pair in &self.pairs {
             let nodes = baseline_nodes(pair);
-            let parameters = pair.point.trials[0].parameters();
+            let parameters = pair.subject.point.parameters();
             let system = terms::system_name(parameters);
             sizes.insert(BaselineSize { nodes, system });
         }
@@ -160,24 +187,5 @@ fn selector_text(selector: &str, trials: &[&Trial]) -> String {
     match values.find(|(_, value)| *value == selector) {
         Some((key, value)) => condition_text(key, value),
         None => policy_text(selector),
-    }
-}
-
-impl GridPoint<'_, '_> {
-    const fn is_at(&self, series: usize, position: usize) -> bool {
-        self.series == series && self.cell.x == position
-    }
-
-    fn search<'p>(
-        &self,
-        name: &str,
-        shown: &[&str],
-        candidates: impl Iterator<Item = &'p Self>,
-    ) -> Search<Self>
-    where
-        Self: 'p,
-    {
-        let candidates = candidates.map(|candidate| (*candidate, candidate.trials[0].values()));
-        baseline::find(name, shown, self.trials[0].values(), candidates)
     }
 }

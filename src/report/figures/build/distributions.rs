@@ -1,7 +1,9 @@
 //! Builds cumulative distributions: of latencies, or of the samples that trials have recorded.
 
-use super::grid::Grid;
-use crate::figures::{Distribution, Plot};
+use super::baselines::Baselines;
+use super::grid::{Cell, Grid};
+use super::panel::Content;
+use crate::figures::{Line, Place, Plot, Row, exactly};
 use crate::trials::Trial;
 use distkv_experiment::metric::{Metric, Statistic};
 use distkv_experiment::stats::Estimate;
@@ -9,19 +11,41 @@ use distkv_experiment::stats::Estimate;
 /// The number of quantiles that stand for a histogram.
 const QUANTILES: u32 = 200;
 
-/// None if no series has a sample of `metric`.
-pub fn build(metric: &Metric, grid: &Grid<'_>) -> Option<Plot> {
-    let mut distributions = Vec::new();
-    for (series, group) in grid.groups.iter().enumerate() {
-        distributions.extend(match metric.latency() {
-            Some((operation, _)) => from_latencies(series, operation, &group.trials()),
-            None => from_samples(series, &metric.to_string(), &group.trials()),
-        });
-    }
-    if distributions.is_empty() { None } else { Some(Plot::Distributions(distributions)) }
+/// The quantiles that tables list.
+const LISTED: [(f64, &str); 4] = [(0.5, "p50"), (0.9, "p90"), (0.99, "p99"), (1.0, "maximum")];
+
+struct Distribution {
+    /// All samples of all trials, sorted; never empty. Of latencies, these are equally spaced
+    /// quantiles of all trials' histograms together.
+    values: Vec<f64>,
+    median: Estimate,
 }
 
-fn from_samples(series: usize, name: &str, trials: &[&Trial]) -> Option<Distribution> {
+pub fn build(metric: &Metric, grid: &Grid<'_>, baselines: &Baselines<'_, '_>) -> Content {
+    let mut rows = Vec::new();
+    let mut summaries = Vec::new();
+    for (series, group) in grid.groups.iter().enumerate() {
+        let distribution = match metric.latency() {
+            Some((operation, _)) => from_latencies(operation, &group.trials()),
+            None => from_samples(&metric.to_string(), &group.trials()),
+        };
+        let Some(Distribution { values, median }) = distribution else { continue };
+        let row = |place, y| baselines.row(series, Cell::at(0), place, y);
+        let start = rows.len();
+        for (index, &value) in values.iter().enumerate() {
+            let x = (index + 1) as f64 / values.len() as f64;
+            rows.push(Row { x, ..row(Place::Sample, exactly(value)) });
+        }
+        let line = Line { series, rows: &rows[start..] };
+        for (share, name) in LISTED {
+            summaries.push(row(Place::Quantile(name), exactly(line.quantile(share))));
+        }
+        summaries.push(row(Place::Median, median));
+    }
+    Content { plot: Plot::Distributions, rows, summaries }
+}
+
+fn from_samples(name: &str, trials: &[&Trial]) -> Option<Distribution> {
     let mut values = Vec::new();
     for trial in trials {
         // The samples are those of the run, or of the first phase that has any.
@@ -32,10 +56,10 @@ fn from_samples(series: usize, name: &str, trials: &[&Trial]) -> Option<Distribu
     }
     values.sort_by(f64::total_cmp);
     let median = Estimate::of(&values)?;
-    Some(Distribution { series, values, median })
+    Some(Distribution { values, median })
 }
 
-fn from_latencies(series: usize, operation: &str, trials: &[&Trial]) -> Option<Distribution> {
+fn from_latencies(operation: &str, trials: &[&Trial]) -> Option<Distribution> {
     let mut histograms = trials.iter().filter_map(|trial| trial.result().latencies(operation));
     let mut pooled = histograms.next()?;
     let mut medians = vec![Statistic::Whole.of(&pooled)];
@@ -51,5 +75,5 @@ fn from_latencies(series: usize, operation: &str, trials: &[&Trial]) -> Option<D
     let of_trials = Estimate::of_mean(&medians)?;
     let low = of_trials.low.map(|low| low.min(median));
     let high = of_trials.high.map(|high| high.max(median));
-    Some(Distribution { series, values, median: Estimate { median, low, high, ..of_trials } })
+    Some(Distribution { values, median: Estimate { median, low, high, ..of_trials } })
 }

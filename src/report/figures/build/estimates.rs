@@ -1,10 +1,11 @@
 //! The estimates that a figure draws, from which the scheduler learns which intervals are wide.
 
-use super::baselines::Baselines;
+use super::baselines::{Baselines, Pair};
 use super::grid::Grid;
 use super::metric_panels::{self, Part};
 use super::{axes, peak, percentiles, plots_ratios, select, stacks};
-use crate::trials::{Trial, same};
+use crate::comparisons::paired_estimate;
+use crate::points::Point;
 use distkv_experiment::figure::{FigureKind, FigureSpec, PERCENTILE};
 use distkv_experiment::metric::Metric;
 use distkv_experiment::panel::Content;
@@ -17,28 +18,25 @@ use distkv_experiment::{Experiment, Parameters};
 pub fn plotted_estimates<'a>(
     experiment: &Experiment,
     spec: &FigureSpec,
-    trials: &[&'a Trial],
+    points: &[&'a Point<'a>],
 ) -> Vec<(&'a Parameters, Estimate)> {
-    let parts = metric_panels::parts(experiment, spec, trials);
+    let parts = metric_panels::parts(spec, points);
     let mut estimates = Vec::new();
-    for Part { spec, panel, trials } in &parts {
+    for Part { spec, panel, points } in &parts {
         if matches!(panel.content, Content::Measured(_)) {
-            estimates.extend(of_panel(experiment, spec, trials));
+            estimates.extend(of_panel(experiment, spec, points));
         }
     }
     if !parts.is_empty() {
         return estimates;
     }
-    let selected = select(experiment, spec, trials);
+    let selected = select(spec, points);
     let mut specs = vec![spec.clone()];
     if peak::is_measured_in_all(&selected) {
         specs.extend(peak::spec(spec));
     }
-    // Without a facet, all trials have the same null value.
     let facet = spec.adjusted.facet.as_deref().unwrap_or_default();
-    for value in axes::measured_values(experiment, facet, &selected) {
-        let mut of_facet = selected.clone();
-        of_facet.retain(|trial| same(trial.value(facet), &value));
+    for (_, of_facet) in axes::split_by(experiment, facet, &selected) {
         for spec in &specs {
             estimates.extend(of_panel(experiment, spec, &of_facet));
         }
@@ -49,34 +47,33 @@ pub fn plotted_estimates<'a>(
 fn of_panel<'a>(
     experiment: &Experiment,
     spec: &FigureSpec,
-    trials: &[&'a Trial],
+    points: &[&'a Point<'a>],
 ) -> Vec<(&'a Parameters, Estimate)> {
-    let Ok(grid) = Grid::new(experiment, spec, trials) else { return Vec::new() };
+    let Ok(grid) = Grid::new(experiment, spec, points) else { return Vec::new() };
     let metrics = drawn_metrics(spec, &grid);
     let mut estimates = Vec::new();
     if plots_ratios(spec) {
         let mut pairs = Baselines::find(experiment, spec, &grid).pairs;
         if let FigureKind::Surface { of, .. } | FigureKind::BreakEven { of } = &spec.kind {
-            let mut groups = pairs.iter().map(|pair| pair.point.group);
+            let mut groups = pairs.iter().map(|pair| pair.subject.group);
             let drawn = groups.find(|group| of.as_ref().is_none_or(|name| group.is_named(name)));
             let drawn = drawn.map(|group| &group.parameters);
-            pairs.retain(|pair| drawn == Some(&pair.point.group.parameters));
+            pairs.retain(|pair| drawn == Some(&pair.subject.group.parameters));
         }
-        for pair in pairs {
-            let trials = pair.point.trials;
-            let ratio = |metric| trials.paired_ratio(pair.baseline.trials, metric);
+        for Pair { subject, baseline } in pairs {
+            let ratio = |metric| paired_estimate(subject.point, baseline.point, metric);
             let ratios = metrics.iter().filter_map(ratio);
-            estimates.extend(ratios.map(|ratio| (trials[0].parameters(), ratio.estimate)));
+            estimates.extend(ratios.map(|ratio| (subject.point.parameters(), ratio)));
         }
         return estimates;
     }
-    for trials in grid.cells() {
-        let point = trials[0].parameters();
+    for point in grid.points() {
+        let parameters = point.parameters();
         if let FigureKind::Stacked { parts } = &spec.kind {
-            estimates.extend(stacks::total(trials, parts).map(|total| (point, total)));
+            estimates.extend(stacks::total(point, parts).map(|total| (parameters, total)));
         } else {
-            let mean = |metric| Estimate::of_mean(&trials.measurements(metric));
-            estimates.extend(metrics.iter().filter_map(mean).map(|mean| (point, mean)));
+            let mean = |metric| Estimate::of_mean(&point.measurements(metric));
+            estimates.extend(metrics.iter().filter_map(mean).map(|mean| (parameters, mean)));
         }
     }
     estimates
@@ -89,7 +86,7 @@ fn drawn_metrics(spec: &FigureSpec, grid: &Grid<'_>) -> Vec<Metric> {
     } else if spec.x == PERCENTILE
         && let Some((operation, _)) = spec.y.latency()
     {
-        let drawn = percentiles::supported(operation, &grid.trials(), spec.samples_beyond);
+        let drawn = percentiles::supported(operation, grid.points(), spec.samples_beyond);
         drawn.into_iter().map(|percent| Metric::percentile(operation, percent)).collect()
     } else {
         vec![spec.y.clone()]

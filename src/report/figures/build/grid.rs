@@ -1,4 +1,4 @@
-//! The trials of a panel: selected, and grouped by series, then by position on the axes.
+//! The points of a panel: selected, and grouped by series, then by position on the axes.
 
 use super::axes::{customary_rank, measured_values, position};
 use super::select;
@@ -7,12 +7,14 @@ use crate::names::{
     axis_label, condition_text, given_text, legend_name, parameter_text, series_name, shown_value,
     with_given_parts,
 };
-use crate::trials::{Note, ParameterList, Trial, TrialGroup};
+use crate::points::Point;
+use crate::trials::{Note, ParameterList, Trial};
 use distkv_experiment::facts::machines;
 use distkv_experiment::figure::{FigureKind, FigureSpec, PERCENTILE};
 use distkv_experiment::metric::Metric;
 use distkv_experiment::{Experiment, TrialKind};
 use serde_json::Value;
+use std::borrow::Cow;
 use std::collections::{BTreeMap, BTreeSet};
 
 pub struct Grid<'a> {
@@ -29,7 +31,7 @@ pub struct Grid<'a> {
     too_few_count: usize,
 }
 
-/// The trials of one series.
+/// The points of one series.
 pub struct Group<'a> {
     pub parameters: ParameterList,
     /// The name for readers, or the one that the figure gives it.
@@ -38,8 +40,8 @@ pub struct Group<'a> {
     is_renamed: bool,
     /// What the figure gives it in place of its name and the mark of a simulation.
     given_legend: Option<String>,
-    /// No cell is empty.
-    pub cells: BTreeMap<Cell, TrialGroup<'a>>,
+    /// Each point has only the trials that have the plotted data.
+    pub cells: BTreeMap<Cell, Cow<'a, Point<'a>>>,
 }
 
 /// The positions on both axes.
@@ -49,32 +51,47 @@ pub struct Cell {
     pub y: usize,
 }
 
+impl Cell {
+    /// The cell at a position of the x axis, in a figure without a second parameter.
+    pub const fn at(x: usize) -> Self {
+        Self { x, y: 0 }
+    }
+}
+
 impl<'a> Grid<'a> {
     pub fn new(
         experiment: &Experiment,
         spec: &FigureSpec,
-        trials: &[&'a Trial],
+        points: &[&'a Point<'a>],
     ) -> Result<Self, Mixed> {
-        let (valid, invalid): (Vec<&Trial>, Vec<&Trial>) =
-            select(experiment, spec, trials).into_iter().partition(|trial| trial.is_valid());
-        let (plotted, unplotted): (Vec<&Trial>, Vec<&Trial>) =
-            valid.into_iter().partition(|trial| has_plotted_data(spec, trial));
+        let selected = select(spec, points);
+        let mut cells = Vec::new();
+        let mut plotted = Vec::new();
+        let mut unplotted = Vec::new();
+        for &point in selected.iter().filter(|point| !point.trials.is_empty()) {
+            if let Some(cell) = with_plotted_data(spec, point) {
+                cells.push(cell);
+                plotted.push(point);
+            } else {
+                unplotted.push(point);
+            }
+        }
         let xs = measured_values(experiment, &spec.x, &plotted);
         let ys = measured_values(experiment, y_key(spec), &plotted);
         let mut grid = Self {
             x_axis: axis(spec, &spec.x, &xs),
             y_axis: axis(spec, y_key(spec), &ys),
             groups: Vec::new(),
-            invalid_count: invalid.len(),
-            missing_points: missing_points(spec, &invalid, &plotted, &unplotted),
+            invalid_count: selected.iter().map(|point| point.invalid.len()).sum(),
+            missing_points: missing_points(spec, &selected, &plotted, &unplotted),
             too_few_count: 0,
         };
-        for trial in &plotted {
+        for point in cells {
             let cell = Cell {
-                x: position(&xs, trial.value(&spec.x)).unwrap_or(0),
-                y: position(&ys, trial.value(y_key(spec))).unwrap_or(0),
+                x: position(&xs, point.value(&spec.x)).unwrap_or(0),
+                y: position(&ys, point.value(y_key(spec))).unwrap_or(0),
             };
-            grid.insert(spec, cell, trial)?;
+            grid.insert(spec, cell, point)?;
         }
         let has_percentile = spec.y.latency().is_some()
             && !matches!(spec.kind, FigureKind::Timeline | FigureKind::Stacked { .. });
@@ -90,14 +107,13 @@ impl<'a> Grid<'a> {
         Ok(grid)
     }
 
-    /// The trials of each point.
-    pub fn cells(&self) -> impl Iterator<Item = &TrialGroup<'a>> {
-        self.groups.iter().flat_map(|group| group.cells.values())
+    pub fn points(&self) -> impl Iterator<Item = &Point<'a>> {
+        self.groups.iter().flat_map(Group::points)
     }
 
-    /// The trials of each series at one position of the x axis.
-    pub fn cells_at(&self, x: usize) -> impl Iterator<Item = &TrialGroup<'a>> {
-        self.groups.iter().filter_map(move |group| group.cell_at(x))
+    /// The point of each series at one position of the x axis.
+    pub fn points_at(&self, x: usize) -> impl Iterator<Item = &Point<'a>> {
+        self.groups.iter().filter_map(move |group| group.point_at(x))
     }
 
     pub fn trials(&self) -> Vec<&'a Trial> {
@@ -111,29 +127,34 @@ impl<'a> Grid<'a> {
             trials.iter().map(|trial| trial.result().provenance.code()).collect();
         let mut origin = Origin {
             trial_ids: trials.iter().map(|trial| trial.result().id.clone()).collect(),
-            trials_min: self.cells().map(|cell| cell.len()).min().unwrap_or(0),
-            trials_max: self.cells().map(|cell| cell.len()).max().unwrap_or(0),
+            trials_min: self.points().map(|point| point.trials.len()).min().unwrap_or(0),
+            trials_max: self.points().map(|point| point.trials.len()).max().unwrap_or(0),
             builds: builds.len(),
             ..Origin::default()
         };
         if self.too_few_count > 0 {
             origin.count_note(Note::TOO_FEW_OPERATIONS, self.too_few_count);
         }
-        for cell in self.cells().filter(|cell| cell.is_lower_bound(metric)) {
-            origin.count_note(Note::LOWER_BOUND, cell.len());
-        }
-        for trial in trials {
-            if trial.is_measured_before_failures(metric) {
-                origin.count_note(Note::STORED_BEFORE_FAILURES, 1);
+        for point in self.points() {
+            if point.is_lower_bound(metric) {
+                origin.count_note(Note::LOWER_BOUND, point.trials.len());
             }
-            add_to_origin(&mut origin, trial.during(metric));
+            if point.first_trial().is_measured_before_failures(metric) {
+                origin.count_note(Note::STORED_BEFORE_FAILURES, point.trials.len());
+            }
+            add_to_origin(&mut origin, point, metric);
         }
         origin
     }
 
-    fn insert(&mut self, spec: &FigureSpec, cell: Cell, trial: &'a Trial) -> Result<(), Mixed> {
-        let parameters = trial.select(&spec.series);
-        let is_simulated = trial.is_simulated();
+    fn insert(
+        &mut self,
+        spec: &FigureSpec,
+        cell: Cell,
+        mut point: Cow<'a, Point<'a>>,
+    ) -> Result<(), Mixed> {
+        let parameters = point.select(&spec.series);
+        let is_simulated = point.is_simulated();
         let known = self
             .groups
             .iter()
@@ -149,18 +170,24 @@ impl<'a> Grid<'a> {
                 cells: BTreeMap::new(),
             });
         }
-        let trials = self.groups[index].cells.entry(cell).or_default();
-        trials.insert(trial).map_err(|earlier| Mixed {
-            one: earlier.result().id.clone(),
-            other: trial.result().id.clone(),
-        })
+        let cells = &mut self.groups[index].cells;
+        // The repeats of a point may differ in the calibration of the simulator.
+        if let Some(earlier) = cells.get(&cell) {
+            point = Cow::Owned(Point::new(earlier.trials.iter().chain(&point.trials).copied()));
+        }
+        let mut neighbours = point.trials.array_windows();
+        if let Some([one, other]) = neighbours.find(|[one, other]| one.repeat() == other.repeat()) {
+            return Err(Mixed { one: one.result().id.clone(), other: other.result().id.clone() });
+        }
+        cells.insert(cell, point);
+        Ok(())
     }
 
     /// Removes the points that have too few operations for `percentile`.
     fn remove_cells_without(&mut self, percentile: &Metric) {
         let count = self.trials().len();
         for group in &mut self.groups {
-            group.cells.retain(|_, trials| trials.estimate(percentile).is_some());
+            group.cells.retain(|_, point| point.estimate(percentile).is_some());
         }
         self.groups.retain(|group| !group.cells.is_empty());
         self.too_few_count = count - self.trials().len();
@@ -169,8 +196,8 @@ impl<'a> Grid<'a> {
     /// Adds its code to each number of nodes if the code changes with it, which no legend would show.
     fn name_codes_on_x(&mut self) {
         let mut codes: Vec<BTreeSet<&str>> = vec![BTreeSet::new(); self.x_axis.values.len()];
-        for (cell, trials) in self.groups.iter().flat_map(|group| &group.cells) {
-            let parameters = trials[0].parameters();
+        for (cell, point) in self.groups.iter().flat_map(|group| &group.cells) {
+            let parameters = point.parameters();
             if parameters.parsed_code().is_ok_and(|code| code.k() > 1) {
                 codes[cell.x].insert(&parameters.code);
             }
@@ -200,9 +227,9 @@ impl<'a> Grid<'a> {
         }
     }
 
-    fn sort_groups(&mut self, experiment: &Experiment, spec: &FigureSpec, trials: &[&Trial]) {
+    fn sort_groups(&mut self, experiment: &Experiment, spec: &FigureSpec, points: &[&Point<'_>]) {
         let orders: Vec<Vec<Value>> =
-            spec.series.iter().map(|key| measured_values(experiment, key, trials)).collect();
+            spec.series.iter().map(|key| measured_values(experiment, key, points)).collect();
         let order = &spec.adjusted.order;
         self.groups.sort_by_cached_key(|group| {
             let has_value = |name: &String| group.parameters.iter().any(|(_, value)| value == name);
@@ -244,13 +271,17 @@ impl<'a> Grid<'a> {
 }
 
 impl<'a> Group<'a> {
-    pub fn trials(&self) -> Vec<&'a Trial> {
-        self.cells.values().flat_map(|trials| trials.iter().copied()).collect()
+    pub fn points(&self) -> impl Iterator<Item = &Point<'a>> {
+        self.cells.values().map(Cow::as_ref)
     }
 
-    /// The trials at one position of the x axis, if the figure has no second parameter.
-    pub fn cell_at(&self, x: usize) -> Option<&TrialGroup<'a>> {
-        self.cells.get(&Cell { x, y: 0 })
+    pub fn trials(&self) -> Vec<&'a Trial> {
+        self.points().flat_map(|point| point.trials.iter().copied()).collect()
+    }
+
+    /// The point at one position of the x axis, if the figure has no second parameter.
+    pub fn point_at(&self, x: usize) -> Option<&Point<'a>> {
+        self.cells.get(&Cell::at(x)).map(Cow::as_ref)
     }
 
     /// The name by which experiment files refer to it.
@@ -297,20 +328,47 @@ fn axis(spec: &FigureSpec, key: &str, values: &[Value]) -> Axis {
     }
 }
 
-/// True if the trial has at least one number or timeline of what is plotted.
-fn has_plotted_data(spec: &FigureSpec, trial: &Trial) -> bool {
-    if spec.kind == FigureKind::Timeline {
-        return trial.run().is_some_and(|run| !run.timeline.is_empty());
+/// `point` with those of its trials that have a number or a timeline of what is plotted, if any do.
+fn with_plotted_data<'a>(spec: &FigureSpec, point: &'a Point<'a>) -> Option<Cow<'a, Point<'a>>> {
+    let has_data = |index: &usize| {
+        if spec.kind == FigureKind::Timeline {
+            return point.trials[*index].run().is_some_and(|run| !run.timeline.is_empty());
+        }
+        spec.metrics().iter().any(|metric| point.measured(metric).values[*index].is_some())
+    };
+    let trials: Vec<&Trial> =
+        (0..point.trials.len()).filter(has_data).map(|index| point.trials[index]).collect();
+    if trials.len() == point.trials.len() {
+        return Some(Cow::Borrowed(point));
     }
-    spec.metrics().iter().any(|metric| trial.measure(metric).is_some())
+    (!trials.is_empty()).then(|| Cow::Owned(Point::new(trials)))
 }
 
-fn add_to_origin(origin: &mut Origin, trial: &Trial) {
-    origin.simulated |= trial.is_simulated();
-    if trial.parameters().kind == TrialKind::Codec {
+fn add_to_origin(origin: &mut Origin, point: &Point<'_>, metric: &Metric) {
+    origin.simulated |= point.is_simulated();
+    if point.parameters().kind == TrialKind::Codec {
         return;
     }
-    if !trial.is_simulated() {
+    origin.durability.insert(point.parameters().durability.clone());
+    for (key, value, mechanism) in [
+        ("policy", "hybrid", Mechanism::Hybrid),
+        ("write_to", "any", Mechanism::AnyNodeWrites),
+        ("read_from", "shards", Mechanism::DirectReads),
+    ] {
+        if point.value(key) == value {
+            origin.mechanisms.insert(mechanism);
+        }
+    }
+    for trial in point.trials.iter().map(|trial| trial.during(metric)) {
+        for note in trial.notes() {
+            origin.count_note(*note, 1);
+        }
+        if trial.is_interleaved() {
+            origin.count_note(Note::INTERLEAVED, 1);
+        }
+        if trial.is_simulated() {
+            continue;
+        }
         let provenance = &trial.result().provenance;
         origin.shared_machine |= provenance.shared_machine;
         if provenance.shared_machine && provenance.cores > 0 {
@@ -321,39 +379,23 @@ fn add_to_origin(origin: &mut Origin, trial: &Trial) {
             origin.machines.insert(count);
         }
     }
-    for (key, value, mechanism) in [
-        ("policy", "hybrid", Mechanism::Hybrid),
-        ("write_to", "any", Mechanism::AnyNodeWrites),
-        ("read_from", "shards", Mechanism::DirectReads),
-    ] {
-        if trial.value(key) == value {
-            origin.mechanisms.insert(mechanism);
-        }
-    }
-    for note in trial.notes() {
-        origin.count_note(*note, 1);
-    }
-    if trial.is_interleaved() {
-        origin.count_note(Note::INTERLEAVED, 1);
-    }
-    origin.durability.insert(trial.parameters().durability.clone());
 }
 
-/// The points that have only `invalid` trials, such as `EC 3+2 at 50 Mbit/s and 1 KiB values`.
-/// A position is left out if its valid trials are all `unplotted`, such as the scans of a workload
+/// The `selected` points that have only invalid trials, such as `EC 3+2 at 50 Mbit/s and 1 KiB values`.
+/// A position is left out if its other points are all `unplotted`, such as the scans of a workload
 /// without scans.
 fn missing_points(
     spec: &FigureSpec,
-    invalid: &[&Trial],
-    plotted: &[&Trial],
-    unplotted: &[&Trial],
+    selected: &[&Point<'_>],
+    plotted: &[&Point<'_>],
+    unplotted: &[&Point<'_>],
 ) -> Vec<String> {
     let mut axis_keys = vec![spec.x.clone(), y_key(spec).to_owned()];
     axis_keys.retain(|key| !key.is_empty() && key != PERCENTILE);
     let mut missing = BTreeSet::new();
-    for trial in invalid {
-        let agrees_in = |keys: &[String], other: &Trial| {
-            keys.iter().all(|key| trial.value(key) == other.value(key))
+    for point in selected.iter().filter(|point| !point.invalid.is_empty()) {
+        let agrees_in = |keys: &[String], other: &Point<'_>| {
+            keys.iter().all(|key| point.value(key) == other.value(key))
         };
         let mut here = plotted.iter().filter(|other| agrees_in(&axis_keys, other)).peekable();
         let lacks_metric =
@@ -361,9 +403,9 @@ fn missing_points(
         if lacks_metric || here.any(|other| agrees_in(&spec.series, other)) {
             continue;
         }
-        let series = series_name(&trial.select(&spec.series), &[trial]);
+        let series = series_name(&point.select(&spec.series), &[point.first_trial()]);
         let texts: Vec<String> =
-            axis_keys.iter().map(|key| condition_text(key, trial.value(key))).collect();
+            axis_keys.iter().map(|key| condition_text(key, point.value(key))).collect();
         let position = texts.join(" and ");
         missing.insert(if position.is_empty() {
             series

@@ -2,7 +2,7 @@
 
 use super::build_one;
 use crate::figures::{Figure, Mixed, Panel, PanelLabel, Plot, XKind, ids};
-use crate::trials::Trial;
+use crate::points::Point;
 use distkv_experiment::figure::{Adjusted, AxisSpec, FigureKind, FigureSpec, ScaleKind, Width};
 use distkv_experiment::metric::Metric;
 use distkv_experiment::quantity::ALL_KINDS;
@@ -12,16 +12,16 @@ use std::collections::BTreeMap;
 /// The parameters that hold for a trial, but not for the steps of its load curve.
 const TIMES_OF_TRIALS: [&str; 3] = ["duration_ms", "warmup_ms", "interval_ms"];
 
-/// The load curves of the `trials` that `plain` selects, if that is a default figure of throughput.
+/// The load curves of the `points` that `plain` selects, if that is a default figure of throughput.
 pub fn build(
     experiment: &Experiment,
     plain: &FigureSpec,
-    trials: &[&Trial],
+    points: &[&Point<'_>],
 ) -> Result<Option<Figure>, Mixed> {
     let Some(latency_spec) = latency_spec(plain) else { return Ok(None) };
     let throughput_spec = FigureSpec { y: Metric::Throughput, ..latency_spec.clone() };
-    let valid = trials.iter().filter(|trial| trial.is_valid());
-    let steps: Vec<&Trial> = valid.flat_map(|trial| trial.load_curve()).collect();
+    let steps: Vec<Point<'_>> = points.iter().flat_map(|point| point.load_curve()).collect();
+    let steps: Vec<&Point<'_>> = steps.iter().collect();
     // Latencies at equal numbers of clients are not what the curves compare.
     let experiment = Experiment { baseline: None, ..experiment.clone() };
     let latencies = build_one(&experiment, &latency_spec, &steps)?;
@@ -42,12 +42,12 @@ pub fn build(
 pub fn over_clients(
     experiment: &Experiment,
     spec: &FigureSpec,
-    trials: &[&Trial],
+    points: &[&Point<'_>],
 ) -> Result<Option<Figure>, Mixed> {
     let mut throughput_spec = FigureSpec { y: Metric::Throughput, ..spec.clone() };
     throughput_spec.adjusted.y = AxisSpec::default();
-    let latencies = build_one(experiment, spec, trials)?;
-    let throughputs = build_one(experiment, &throughput_spec, trials)?;
+    let latencies = build_one(experiment, spec, points)?;
+    let throughputs = build_one(experiment, &throughput_spec, points)?;
     let Some((mut figure, throughputs)) = latencies.zip(throughputs) else { return Ok(None) };
     // Only `--set` gives it panels. These keep the clients on x, where answers can compare them.
     if figure.split.is_some() {
@@ -106,19 +106,16 @@ fn latency_spec(plain: &FigureSpec) -> Option<FigureSpec> {
 /// Moves each point of `latencies` from its number of clients to its value in `throughputs`.
 fn move_to_throughputs(latencies: &mut Panel, throughputs: &Panel) {
     let Plot::Points(points) = &mut latencies.plot else { return };
-    let Some(others) = throughputs.points() else { return };
     points.x_kind = XKind::Throughput;
-    for line in &mut points.lines {
-        let series = &latencies.series[line.series];
-        let counterpart = others.lines.iter().find(|other| {
-            let other = &throughputs.series[other.series];
-            other.parameters == series.parameters && other.source == series.source
+    for row in &mut latencies.rows {
+        let series = &latencies.series[row.series];
+        let clients = &latencies.x_axis.values[row.position].value;
+        let same_step = throughputs.rows.iter().find(|other| {
+            let of_other = &throughputs.series[other.series];
+            throughputs.x_value(other).value == *clients
+                && of_other.parameters == series.parameters
+                && of_other.source == series.source
         });
-        for point in &mut line.points {
-            let clients = &latencies.x_axis.values[point.position].value;
-            let mut candidates = counterpart.iter().flat_map(|line| &line.points);
-            let same_step = candidates.find(|other| throughputs.x_value(other).value == *clients);
-            point.x = same_step.map_or(0.0, |other| other.y.value());
-        }
+        row.x = same_step.map_or(0.0, |other| other.y.value());
     }
 }

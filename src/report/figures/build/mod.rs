@@ -23,21 +23,25 @@ mod timelines;
 use super::published::{flexraft, thesis};
 use super::{Extras, Figure, FigureError, Mixed, Panel, PanelLabel, Split};
 use crate::names::{condition_text, given_text, shown_value};
-use crate::trials::{Trial, same};
+use crate::points::{Point, PointTable};
+use crate::trials::matches;
 use distkv_experiment::Experiment;
 use distkv_experiment::figure::{FigureKind, FigureSpec};
+use serde_json::Value;
 
 pub use estimates::plotted_estimates;
 pub use metric_panels::build as build_metric_panels;
 
-/// All figures of `experiments` for which `trials` have points.
-pub fn build_all(experiments: &[Experiment], trials: &[Trial]) -> Result<Vec<Figure>, FigureError> {
+/// All figures of `experiments` for which `table` has points.
+pub fn build_all(
+    experiments: &[Experiment],
+    table: &PointTable<'_>,
+) -> Result<Vec<Figure>, FigureError> {
     let mut all_figures = Vec::new();
     for experiment in experiments {
-        let trials: Vec<&Trial> =
-            trials.iter().filter(|trial| trial.experiment() == experiment.id).collect();
+        let points = table.of(&experiment.id);
         for spec in &experiment.figures {
-            let family = build_family(experiment, spec, &trials);
+            let family = build_family(experiment, spec, &points);
             for mut figure in family.map_err(|mixed| mixed.in_figure(&spec.id))? {
                 annotate(&mut figure, experiment, spec);
                 all_figures.push(figure);
@@ -51,29 +55,29 @@ pub fn build_all(experiments: &[Experiment], trials: &[Trial]) -> Result<Vec<Fig
 fn build_family(
     experiment: &Experiment,
     spec: &FigureSpec,
-    trials: &[&Trial],
+    points: &[&Point<'_>],
 ) -> Result<Vec<Figure>, Mixed> {
     if matches!(spec.kind, FigureKind::BreakEven { .. }) {
-        return Ok(break_even::build(experiment, spec, trials)?.into_iter().collect());
+        return Ok(break_even::build(experiment, spec, points)?.into_iter().collect());
     }
-    let by_metric = metric_panels::build(experiment, spec, trials);
-    let selected = select(experiment, spec, trials);
+    let by_metric = metric_panels::build(experiment, spec, points);
+    let selected = select(spec, points);
     let mut figures = Vec::new();
     if by_metric.is_none()
         && let Some(peak_spec) = peak::spec(spec)
         && peak::is_measured_in_all(&selected)
     {
-        figures.extend(build_one(experiment, &peak_spec, trials)?);
+        figures.extend(build_one(experiment, &peak_spec, points)?);
     }
     figures.extend(match by_metric {
         Some(figure) => Some(figure),
         None if spec.kind == FigureKind::LoadCurve => {
-            load_curve::over_clients(experiment, spec, trials)?
+            load_curve::over_clients(experiment, spec, points)?
         }
-        None => build_one(experiment, spec, trials)?,
+        None => build_one(experiment, spec, points)?,
     });
     for figure in &mut figures {
-        options::apply(figure, spec, trials);
+        options::apply(figure, spec, points);
     }
     if !experiment.has_figures {
         figures.extend(load_curve::build(experiment, spec, &selected)?);
@@ -96,28 +100,27 @@ fn annotate(figure: &mut Figure, experiment: &Experiment, spec: &FigureSpec) {
     }
 }
 
-/// The figure that `spec` plots from `trials`; None if no trial has any of its data.
+/// The figure that `spec` plots from `points`; None if no trial has any of its data.
 ///
 /// # Errors
 /// If two trials have the same point and repeat, but other parameters.
 pub fn build_one(
     experiment: &Experiment,
     spec: &FigureSpec,
-    trials: &[&Trial],
+    points: &[&Point<'_>],
 ) -> Result<Option<Figure>, Mixed> {
     let Some(key) = &spec.adjusted.facet else {
-        let panels = panel::build(experiment, spec, trials)?.into_iter().collect();
+        let panels = panel::build(experiment, spec, points)?.into_iter().collect();
         return Ok(assemble(experiment, spec, None, panels));
     };
-    let selected = select(experiment, spec, trials);
+    let selected = select(spec, points);
     let mut panel_spec = spec.clone();
     panel_spec.adjusted.facet = None;
-    let values = axes::measured_values(experiment, key, &selected);
+    let facets = axes::split_by(experiment, key, &selected);
+    let values: Vec<Value> = facets.iter().map(|(value, _)| value.clone()).collect();
     let mut panels = Vec::new();
-    for value in &values {
-        let trials: Vec<&Trial> =
-            selected.iter().copied().filter(|trial| same(trial.value(key), value)).collect();
-        if let Some(mut panel) = panel::build(experiment, &panel_spec, &trials)? {
+    for (value, points) in &facets {
+        if let Some(mut panel) = panel::build(experiment, &panel_spec, points)? {
             let name = condition_text(key, &shown_value(key, value, &values));
             let name = given_text(&spec.adjusted, value, name);
             panel.label = Some(PanelLabel { value: value.clone(), name });
@@ -149,13 +152,14 @@ fn assemble(
     })
 }
 
-/// The trials that `spec` selects, valid or not.
-pub(super) fn select<'a>(
-    experiment: &Experiment,
-    spec: &FigureSpec,
-    trials: &[&'a Trial],
-) -> Vec<&'a Trial> {
-    trials.iter().copied().filter(|trial| trial.is_selected(&experiment.id, spec)).collect()
+/// Those of an experiment's `points` that `spec` selects.
+pub(super) fn select<'a>(spec: &FigureSpec, points: &[&'a Point<'a>]) -> Vec<&'a Point<'a>> {
+    let mut selected = points.to_vec();
+    for (key, wanted) in &spec.only {
+        let wanted = serde_json::to_value(wanted).unwrap_or_default();
+        selected.retain(|point| matches(point.value(key), &wanted));
+    }
+    selected
 }
 
 /// True if the figure plots ratios to the baseline.

@@ -2,17 +2,18 @@
 
 use super::{percentiles, placeholders};
 use crate::figures::{Figure, Panel};
-use crate::trials::{Trial, same};
+use crate::points::Point;
+use crate::trials::same;
 use distkv_experiment::figure::FigureSpec;
 use distkv_experiment::panel::Panel as PanelSpec;
 use distkv_store::system::quoting::one_line;
 
-pub fn apply(figure: &mut Figure, spec: &FigureSpec, trials: &[&Trial]) {
+pub fn apply(figure: &mut Figure, spec: &FigureSpec, points: &[&Point<'_>]) {
     figure.extras.panels_per_row = spec.panels_per_row;
     let mut all_plotted = Vec::new();
     for panel in &mut figure.panels {
-        let mut plotted = trials.to_vec();
-        plotted.retain(|trial| panel.origin.trial_ids.contains(&trial.result().id));
+        let mut plotted = points.to_vec();
+        plotted.retain(|point| panel.origin.has(point));
         if let Some(samples_beyond) = spec.samples_beyond {
             percentiles::trim(panel, &plotted, samples_beyond);
         }
@@ -27,17 +28,17 @@ pub fn apply(figure: &mut Figure, spec: &FigureSpec, trials: &[&Trial]) {
     figure.extras.caption.extend(spec.caption.iter().map(|text| sentences(text, &all_plotted)));
 }
 
-fn x_notes(panel: &Panel, templates: &[String], trials: &[&Trial]) -> Vec<Vec<String>> {
+fn x_notes(panel: &Panel, templates: &[String], points: &[&Point<'_>]) -> Vec<Vec<String>> {
     let axis = &panel.x_axis;
     let mut notes = Vec::new();
     for position in &axis.values {
-        let mut here = trials.to_vec();
-        here.retain(|trial| same(trial.value(&axis.key), &position.value));
+        let mut here = points.to_vec();
+        here.retain(|point| same(point.value(&axis.key), &position.value));
         notes.push(templates.iter().map(|template| placeholders::fill(template, &here)).collect());
     }
     notes
 }
 
-fn sentences(template: &str, trials: &[&Trial]) -> String {
-    placeholders::fill(one_line(template).trim().trim_end_matches('.'), trials)
+fn sentences(template: &str, points: &[&Point<'_>]) -> String {
+    placeholders::fill(one_line(template).trim().trim_end_matches('.'), points)
 }

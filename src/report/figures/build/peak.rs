@@ -2,7 +2,8 @@
 //! by one of that peak, which answers the question.
 
 use crate::figures::ids;
-use crate::trials::{Trial, peak_metric};
+use crate::points::Point;
+use crate::trials::peak_metric;
 use distkv_experiment::figure::{FigureKind, FigureSpec};
 use distkv_experiment::metric::Metric;
 
@@ -21,10 +22,10 @@ pub fn spec(plain: &FigureSpec) -> Option<FigureSpec> {
 
 /// True if every valid trial that has a throughput has a peak too. A figure of peaks would leave the
 /// others out.
-pub fn is_measured_in_all(trials: &[&Trial]) -> bool {
-    let peak = peak_metric();
-    trials
-        .iter()
-        .filter(|trial| trial.is_valid() && trial.measure(&Metric::Throughput).is_some())
-        .all(|trial| trial.measure(&peak).is_some())
+pub fn is_measured_in_all(points: &[&Point<'_>]) -> bool {
+    points.iter().all(|point| {
+        let [plain, peak] =
+            [Metric::Throughput, peak_metric()].map(|metric| point.measured(&metric));
+        plain.values.iter().zip(&peak.values).all(|(plain, peak)| plain.is_none() || peak.is_some())
+    })
 }

@@ -2,9 +2,10 @@
 
 use super::baselines::Baselines;
 use super::grid::Grid;
-use super::points::measured_point;
-use crate::figures::{Axis, AxisValue, Line, Panel, Plot, Point, Points, XKind};
-use crate::trials::Trial;
+use super::panel::Content;
+use super::points::measured_row;
+use crate::figures::{Axis, AxisValue, Panel, Plot, Points, Row, XKind};
+use crate::points::Point;
 use distkv_experiment::figure::{FigureSpec, PERCENTILE};
 use distkv_experiment::metric::Metric;
 use std::num::NonZeroU64;
@@ -16,12 +17,13 @@ const PERCENTILES: [f64; 17] = [
 
 /// The percentiles for which every trial has enough samples of `operation`. With `samples_beyond`,
 /// they begin at the median, and every trial has that many slower operations.
-pub fn supported(
+pub fn supported<'p, 'a: 'p>(
     operation: &str,
-    trials: &[&Trial],
+    points: impl Iterator<Item = &'p Point<'a>>,
     samples_beyond: Option<NonZeroU64>,
 ) -> Vec<f64> {
-    let counts = trials.iter().filter_map(|trial| Some(trial.result().latencies(operation)?.len()));
+    let trials = points.flat_map(|point| &point.trials);
+    let counts = trials.map(|trial| trial.operation_count(operation)).filter(|count| *count > 0);
     let fewest = counts.min().unwrap_or(0);
     let (first, needed) = samples_beyond.map_or((0.0, 1), |count| (50.0, count.get()));
     let is_supported = |percent: &f64| {
@@ -33,18 +35,18 @@ pub fn supported(
 }
 
 /// Removes the points of a percentile plot that have too few samples beyond them. The median stays.
-pub fn trim(panel: &mut Panel, trials: &[&Trial], samples_beyond: NonZeroU64) {
+pub fn trim(panel: &mut Panel, plotted: &[&Point<'_>], samples_beyond: NonZeroU64) {
     let Some((operation, _)) = panel.metric.latency() else { return };
-    let Plot::Points(points) = &mut panel.plot else { return };
-    let kept = supported(operation, trials, Some(samples_beyond));
-    for line in &mut points.lines {
-        line.points.retain(|point| kept.contains(&PERCENTILES[point.position]));
+    if panel.points().is_none() {
+        return;
     }
+    let kept = supported(operation, plotted.iter().copied(), Some(samples_beyond));
+    panel.rows.retain(|row| kept.contains(&PERCENTILES[row.position]));
 }
 
 /// The axis of all percentiles that the trials of `grid` support.
 pub fn axis(operation: &str, grid: &Grid<'_>) -> Axis {
-    let values = supported(operation, &grid.trials(), None)
+    let values = supported(operation, grid.points(), None)
         .into_iter()
         .map(|percent| AxisValue { value: percent.into(), text: format!("{percent} %") })
         .collect();
@@ -58,17 +60,18 @@ pub fn build(
     spec: &FigureSpec,
     grid: &Grid<'_>,
     baselines: &Baselines<'_, '_>,
-) -> Points {
-    let mut lines: Vec<Line> =
-        (0..grid.groups.len()).map(|series| Line { series, points: Vec::new() }).collect();
+) -> Content {
+    let mut rows = Vec::new();
     for (position, percent) in PERCENTILES.into_iter().take(axis.values.len()).enumerate() {
         let spec = FigureSpec { y: Metric::percentile(operation, percent), ..spec.clone() };
-        for line in &mut lines {
+        for series in 0..grid.groups.len() {
             // The grid has a single position, since a percentile is no parameter.
-            if let Some(point) = measured_point(&spec, grid, baselines, line.series, 0) {
-                line.points.push(Point { position, x: 100.0 / (100.0 - percent), ..point });
+            if let Some(row) = measured_row(&spec, grid, baselines, series, 0) {
+                rows.push(Row { position, x: 100.0 / (100.0 - percent), ..row });
             }
         }
     }
-    Points { x_kind: XKind::Percentile, as_bars: false, lines, bounds: Vec::new() }
+    rows.sort_by_key(|row| row.series);
+    let points = Points { x_kind: XKind::Percentile, as_bars: false, bounds: Vec::new() };
+    Content { plot: Plot::Points(points), rows, summaries: Vec::new() }
 }

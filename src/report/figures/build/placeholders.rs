@@ -1,30 +1,30 @@
 //! Fills the placeholders in the texts of a figure's block from the parameters of its trials.
 
 use crate::names::parameter_text;
-use crate::trials::Trial;
+use crate::points::Point;
 
-/// Replaces each `{name}` in `template` by its values among `trials`. The name is a parameter,
+/// Replaces each `{name}` in `template` by its values among `points`. The name is a parameter,
 /// `tolerated` or `rtt`; any other stays as it is.
-pub fn fill(template: &str, trials: &[&Trial]) -> String {
+pub fn fill(template: &str, points: &[&Point<'_>]) -> String {
     let mut pieces = template.split('{');
     let mut text = pieces.next().unwrap_or_default().to_owned();
     for piece in pieces {
         let filled =
-            piece.split_once('}').and_then(|(name, rest)| Some(values(name, trials)? + rest));
+            piece.split_once('}').and_then(|(name, rest)| Some(values(name, points)? + rest));
         text.push_str(&filled.unwrap_or_else(|| format!("{{{piece}")));
     }
     text
 }
 
-fn values(name: &str, trials: &[&Trial]) -> Option<String> {
+fn values(name: &str, points: &[&Point<'_>]) -> Option<String> {
     if name == "rtt" {
-        return round_trip_times(trials);
+        return round_trip_times(points);
     }
     let mut texts: Vec<String> = Vec::new();
-    for trial in trials {
+    for point in points {
         let text = match name {
-            "tolerated" => trial.parameters().tolerated()?.to_string(),
-            _ => parameter_text(name, trial.figure_values().get(name)?),
+            "tolerated" => point.parameters().tolerated()?.to_string(),
+            _ => parameter_text(name, point.first_trial().figure_values().get(name)?),
         };
         if !texts.contains(&text) {
             texts.push(text);
@@ -36,8 +36,8 @@ fn values(name: &str, trials: &[&Trial]) -> Option<String> {
 }
 
 /// The range of the round-trip times between nodes, such as `20 ms` or `28 to 71 ms`.
-fn round_trip_times(trials: &[&Trial]) -> Option<String> {
-    let times = trials.iter().flat_map(|trial| trial.parameters().node_round_trips_ms());
+fn round_trip_times(points: &[&Point<'_>]) -> Option<String> {
+    let times = points.iter().flat_map(|point| point.parameters().node_round_trips_ms());
     let times: Vec<f64> =
         times.map(|ms| if ms < 10.0 { (ms * 100.0).round() / 100.0 } else { ms.round() }).collect();
     let least = times.iter().copied().reduce(f64::min)?;

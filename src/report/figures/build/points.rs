@@ -1,17 +1,20 @@
 //! Builds the points of lines and bars, with their ratios and bounds.
 
 use super::baselines::Baselines;
-use super::grid::{Grid, Group};
+use super::grid::{Cell, Grid, Group};
+use super::panel::Content;
+use crate::comparisons::Ratio;
 use crate::figures::bounds::{self, Bound, TrialsAt};
-use crate::figures::{Line, Point, Points, XKind};
-use crate::trials::{Note, TrialGroup, peak_metric};
+use crate::figures::{Line, Panel, Place, Plot, Points, Row, XKind, exactly};
+use crate::points::Point;
+use crate::trials::{Note, peak_metric};
 use distkv_experiment::Parameters;
 use distkv_experiment::figure::{FigureKind, FigureSpec};
 use distkv_experiment::metric::{Metric, Statistic};
 use distkv_experiment::stats::Estimate;
 use std::collections::BTreeMap;
 
-pub fn build(spec: &FigureSpec, grid: &Grid<'_>, baselines: &Baselines<'_, '_>) -> Points {
+pub fn build(spec: &FigureSpec, grid: &Grid<'_>, baselines: &Baselines<'_, '_>) -> Content {
     let as_bars = spec.kind == FigureKind::Bars;
     let count = grid.x_axis.values.len();
     let numbers: Option<Vec<f64>> = grid.x_axis.values.iter().map(|x| x.value.as_f64()).collect();
@@ -22,61 +25,68 @@ pub fn build(spec: &FigureSpec, grid: &Grid<'_>, baselines: &Baselines<'_, '_>) 
         }
     };
     let is_throughput = [Metric::Throughput, peak_metric()].contains(&spec.y);
-    let mut lines = Vec::new();
+    let mut rows = Vec::new();
     for (series, group) in grid.groups.iter().enumerate() {
-        let mut points = Vec::new();
         for (position, &x) in xs.iter().enumerate() {
-            if let Some(point) = measured_point(spec, grid, baselines, series, position) {
-                points.push(Point { x, ..point });
+            if let Some(row) = measured_row(spec, grid, baselines, series, position) {
+                rows.push(Row { x, ..row });
             } else if is_throughput && is_unavailable(grid, group, position) {
-                points.push(unavailable_point(position, x));
+                let zero = Row::new(series, Place::Point, Estimate { trials: 0, ..exactly(0.0) });
+                rows.push(Row { position, x, notes: vec![Note::UNAVAILABLE], ..zero });
             }
         }
-        lines.push(Line { series, points });
     }
-    Points { x_kind, as_bars, lines, bounds: bounds(spec, grid, baselines, &xs) }
+    let mut summaries = Vec::new();
+    if spec.x == "offered_ops_per_s" && x_kind == XKind::Number {
+        summaries.extend(Line::all(&rows).into_iter().map(served_load));
+    }
+    let bounds = bounds(spec, grid, baselines, &xs);
+    Content { plot: Plot::Points(Points { x_kind, as_bars, bounds }), rows, summaries }
 }
 
-/// The point of `series` at `position` for the metric of `spec`, at x = 0; None without trials.
-pub fn measured_point(
+/// The summary of a `line` over the offered load.
+fn served_load(line: Line<'_>) -> Row {
+    let last_served = line.rows.iter().take_while(|row| row.is_served()).last();
+    let load = exactly(last_served.map_or(0.0, |row| row.x));
+    Row { pairing: line.rows[0].pairing, ..Row::new(line.series, Place::ServedLoad, load) }
+}
+
+/// The row of `series` at `position` for the metric of `spec`, at x = 0; None without trials.
+pub fn measured_row(
     spec: &FigureSpec,
     grid: &Grid<'_>,
     baselines: &Baselines<'_, '_>,
     series: usize,
     position: usize,
-) -> Option<Point> {
+) -> Option<Row> {
     let metric = &spec.y;
-    let trials = grid.groups[series].cell_at(position)?;
-    let errors = trials.iter().map(|trial| metric.slack(trial.result()));
-    let y = trials.estimate(metric)?.with_slack(errors.fold(0.0, f64::max));
-    let baseline = baselines.baseline_of(series, position);
-    Some(Point {
-        ratio: baseline.and_then(|baseline| trials.ratio_to(baseline, metric)),
-        is_baseline: baselines.is_baseline(series, position),
-        ..Point::new(position, 0.0, y, notes(spec, trials, baseline))
+    let point = grid.groups[series].point_at(position)?;
+    let errors = point.trials.iter().map(|trial| metric.slack(trial.result()));
+    let y = point.estimate(metric)?.with_slack(errors.fold(0.0, f64::max));
+    let baseline = baselines.baseline_of(series, Cell::at(position));
+    Some(Row {
+        ratio: baseline.and_then(|baseline| Ratio::paired(point, baseline, metric)),
+        notes: notes(spec, point, baseline),
+        ..baselines.row(series, Cell::at(position), Place::Point, y)
     })
 }
 
-fn notes(
-    spec: &FigureSpec,
-    trials: &TrialGroup<'_>,
-    baseline: Option<&TrialGroup<'_>>,
-) -> Vec<Note> {
+fn notes(spec: &FigureSpec, point: &Point<'_>, baseline: Option<&Point<'_>>) -> Vec<Note> {
     let metric = &spec.y;
     let is_ratio = spec.adjusted.ratio;
     let mut notes = Vec::new();
     if baseline.is_some_and(|baseline| baseline.is_lower_bound(metric)) {
         notes.push(if is_ratio { Note::UPPER_BOUND } else { Note::BASELINE_IS_LOWER_BOUND });
     }
-    if is_tail(metric) && trials.iter().any(|trial| trial.is_simulated()) {
+    if is_tail(metric) && point.is_simulated() {
         notes.push(Note::SIMULATED_TAIL);
     }
-    notes.extend(trials.notes_during(metric));
-    if trials.lacks_operations(metric) {
+    notes.extend(point.notes_during(metric));
+    if point.measured(metric).is_pooled {
         notes.push(Note::POOLED);
     }
     let has_wrong_baseline = baseline.is_some_and(|baseline| {
-        baseline.iter().any(|trial| trial.during(metric).has_remark(Note::BEYOND_BOUND))
+        baseline.trials.iter().any(|trial| trial.during(metric).has_remark(Note::BEYOND_BOUND))
     });
     if is_ratio && has_wrong_baseline && !notes.contains(&Note::BEYOND_BOUND) {
         notes.push(Note::BEYOND_BOUND);
@@ -96,18 +106,12 @@ fn is_unavailable(grid: &Grid<'_>, group: &Group<'_>, position: usize) -> bool {
             && conditions.nodes == system.nodes
             && system.tolerated().is_some_and(|most| u32::from(conditions.failed_nodes) > most)
     };
-    let others: Vec<&Parameters> =
-        grid.cells_at(position).map(|trials| trials[0].parameters()).collect();
-    group.cell_at(position).is_none()
+    let others: Vec<&Parameters> = grid.points_at(position).map(Point::parameters).collect();
+    group.point_at(position).is_none()
         && !others.is_empty()
-        && others.iter().all(|conditions| {
-            group.cells.values().all(|trials| stops(trials[0].parameters(), conditions))
-        })
-}
-
-fn unavailable_point(position: usize, x: f64) -> Point {
-    let y = Estimate { median: 0.0, low: None, high: None, trials: 0 };
-    Point::new(position, x, y, vec![Note::UNAVAILABLE])
+        && others
+            .iter()
+            .all(|conditions| group.points().all(|point| stops(point.parameters(), conditions)))
 }
 
 /// The bounds that `spec` asks for. `xs` has the coordinate of each position.
@@ -122,17 +126,19 @@ fn bounds(
     let mut found = if !spec.adjusted.ratio {
         let mut columns: Vec<TrialsAt<'_>> = (0..xs.len()).map(empty_column).collect();
         for column in &mut columns {
-            let cells = grid.cells_at(column.position);
-            column.trials = cells.flat_map(|trials| trials.iter().copied()).collect();
+            let points = grid.points_at(column.position);
+            column.trials = points.flat_map(|point| point.trials.iter().copied()).collect();
         }
         bounds::bounds(kind, &spec.y, &columns)
     } else if baselines.unpaired.is_empty() {
         // A point's baseline may be at another position.
         let mut columns = BTreeMap::new();
         for pair in &baselines.pairs {
-            let position = pair.point.cell.x;
+            let position = pair.subject.cell.x;
             let column = columns.entry(position).or_insert_with(|| empty_column(position));
-            column.trials.extend(pair.point.trials.iter().chain(pair.baseline.trials.iter()));
+            column
+                .trials
+                .extend(pair.subject.point.trials.iter().chain(&pair.baseline.point.trials));
         }
         let columns: Vec<TrialsAt<'_>> = columns.into_values().collect();
         bounds::speedups(kind, &spec.y, &columns)
@@ -147,13 +153,14 @@ fn bounds(
 }
 
 /// Removes the categories that have no point, and closes the gaps.
-pub fn remove_empty_categories(points: &mut Points) {
+pub fn remove_empty_categories(panel: &mut Panel) {
+    let Plot::Points(points) = &mut panel.plot else { return };
     let Some(categories) = points.categories() else { return };
-    let is_used = |position: &usize| points.all().any(|point| point.position == *position);
+    let is_used = |position: &usize| panel.rows.iter().any(|row| row.position == *position);
     let kept: Vec<usize> = categories.iter().copied().filter(is_used).collect();
     let new_x = |position: usize| kept.iter().position(|kept| *kept == position).map(|x| x as f64);
-    for point in points.lines.iter_mut().flat_map(|line| &mut line.points) {
-        point.x = new_x(point.position).unwrap_or(point.x);
+    for row in &mut panel.rows {
+        row.x = new_x(row.position).unwrap_or(row.x);
     }
     for bound in &mut points.bounds {
         bound.points.retain(|point| kept.contains(&point.position));

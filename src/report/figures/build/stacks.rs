@@ -1,23 +1,32 @@
 //! Builds bars that are made of parts.
 
-use super::grid::Grid;
-use crate::figures::{Plot, Stack, StackedBars};
+use super::baselines::Baselines;
+use super::grid::{Cell, Grid};
+use super::panel::Content;
+use crate::figures::{Place, Plot, StackedBars};
 use crate::names::Quantity;
-use crate::trials::TrialGroup;
+use crate::points::Point;
 use distkv_experiment::figure::FigureSpec;
 use distkv_experiment::metric::Metric;
 use distkv_experiment::quantity::Unit;
 use distkv_experiment::stats::Estimate;
 
-pub fn build(spec: &FigureSpec, parts: &[Metric], grid: &Grid<'_>) -> Plot {
-    let mut stacks = Vec::new();
+pub fn build(
+    spec: &FigureSpec,
+    parts: &[Metric],
+    grid: &Grid<'_>,
+    baselines: &Baselines<'_, '_>,
+) -> Content {
+    let mut rows = Vec::new();
     for position in 0..grid.x_axis.values.len() {
         for (series, group) in grid.groups.iter().enumerate() {
-            let Some(trials) = group.cell_at(position) else { continue };
-            let Some(total) = total(trials, parts) else { continue };
-            let parts =
-                parts.iter().map(|part| Estimate::of_mean(&trials.measurements(part))).collect();
-            stacks.push(Stack { position, series, parts, total });
+            let Some(point) = group.point_at(position) else { continue };
+            let Some(total) = total(point, parts) else { continue };
+            let row = |place, height| baselines.row(series, Cell::at(position), place, height);
+            for (index, part) in parts.iter().enumerate() {
+                rows.extend(point.estimate(part).map(|height| row(Place::Part(index), height)));
+            }
+            rows.push(row(Place::Total, total));
         }
     }
     let unit = parts.first().map_or(Unit::Count, Metric::unit_kind);
@@ -30,19 +39,20 @@ pub fn build(spec: &FigureSpec, parts: &[Metric], grid: &Grid<'_>) -> Plot {
         Some(name) => name.clone(),
         None => style.shown(&part.what()),
     };
-    Plot::Stacked(StackedBars {
+    let plot = Plot::Stacked(StackedBars {
         quantity: Quantity { name: name.clone(), unit },
         heading: format!("{name} ({unit})"),
         parts: parts.iter().map(part_name).collect(),
         written_quantity: written_quantity.to_owned(),
         written_parts: parts.iter().map(|part| style.shown(&part.written_words())).collect(),
-        stacks,
-    })
+    });
+    Content { plot, rows, summaries: Vec::new() }
 }
 
 /// The estimate of the sum of `parts`.
-pub fn total(trials: &TrialGroup<'_>, parts: &[Metric]) -> Option<Estimate> {
-    let sums: Vec<f64> = trials
+pub fn total(point: &Point<'_>, parts: &[Metric]) -> Option<Estimate> {
+    let sums: Vec<f64> = point
+        .trials
         .iter()
         .map(|trial| parts.iter().filter_map(|part| trial.measure(part)).sum())
         .collect();

@@ -2,34 +2,37 @@
 
 use super::baselines::{Baselines, Pair};
 use super::grid::Grid;
-use crate::figures::{Axis, Cell, Coordinate, Plot, Surface};
+use super::panel::Content;
+use crate::comparisons::Ratio;
+use crate::figures::{Axis, Coordinate, Place, Plot, Row, Surface};
 use distkv_experiment::figure::FigureSpec;
 use std::collections::BTreeSet;
 
 /// The surface of the series with this `name`, or else of the first series with a baseline. None if
-/// it has no ratio.
+/// there is no such series.
 pub fn build(
     spec: &FigureSpec,
     name: Option<&str>,
     grid: &Grid<'_>,
     baselines: &Baselines<'_, '_>,
-) -> Option<Plot> {
+) -> Option<Content> {
     let all_pairs = || baselines.pairs.iter();
-    let first = all_pairs().find(|pair| name.is_none_or(|name| pair.point.group.is_named(name)))?;
-    let series = first.point.series;
+    let first =
+        all_pairs().find(|pair| name.is_none_or(|name| pair.subject.group.is_named(name)))?;
+    let series = first.subject.series;
     let mut xs = coordinates(&grid.x_axis)?;
     let ys = coordinates(&grid.y_axis)?;
     let own_columns: BTreeSet<usize> = all_pairs()
-        .filter(|pair| pair.point.series == series)
-        .map(|pair| pair.point.cell.x)
+        .filter(|pair| pair.subject.series == series)
+        .map(|pair| pair.subject.cell.x)
         .collect();
     let mut baseline = Some(first.baseline.series);
-    let mut cells = Vec::new();
+    let mut rows = Vec::new();
     for pair in all_pairs() {
-        let column = pair.point.cell.x;
-        if pair.point.series != series {
+        let column = pair.subject.cell.x;
+        if pair.subject.series != series {
             // Simulated trials fill the columns that have no measured ones.
-            let is_same_system = pair.point.group.parameters == first.point.group.parameters;
+            let is_same_system = pair.subject.group.parameters == first.subject.group.parameters;
             if !is_same_system || own_columns.contains(&column) {
                 continue;
             }
@@ -38,12 +41,14 @@ pub fn build(
         if pair.baseline.group.parameters != first.baseline.group.parameters {
             baseline = None;
         }
-        cells.extend(cell(spec, pair));
+        if let Some(ratio) = ratio(spec, pair) {
+            let cell = pair.subject.cell;
+            let row = baselines.row(pair.subject.series, cell, Place::Cell(cell.y), ratio.estimate);
+            rows.push(Row { series, ratio: Some(ratio), ..row });
+        }
     }
-    if cells.is_empty() {
-        return None;
-    }
-    Some(Plot::Surface(Surface { series, baseline, xs, ys, cells, break_even: None }))
+    let plot = Plot::Surface(Surface { series, baseline, xs, ys, break_even: None });
+    Some(Content { plot, rows, summaries: Vec::new() })
 }
 
 /// None unless all values are numbers above 0.
@@ -56,12 +61,8 @@ fn coordinates(axis: &Axis) -> Option<Vec<Coordinate>> {
     Some(coordinates)
 }
 
-fn cell(spec: &FigureSpec, pair: &Pair<'_, '_>) -> Option<Cell> {
-    let ratio = pair.point.trials.ratio_to(pair.baseline.trials, &spec.y)?;
-    // A ratio of 0, where no operation succeeded, has no logarithm and is left out.
-    let least = ratio.low.unwrap_or(ratio.value()).min(ratio.value());
-    if least <= 0.0 {
-        return None;
-    }
-    Some(Cell { x: pair.point.cell.x, y: pair.point.cell.y, ratio })
+/// A ratio of 0, where no operation succeeded, has no logarithm and is left out.
+fn ratio(spec: &FigureSpec, pair: &Pair<'_, '_>) -> Option<Ratio> {
+    let ratio = Ratio::paired(pair.subject.point, pair.baseline.point, &spec.y)?;
+    (ratio.value() > 0.0 && ratio.estimate.low.is_none_or(|low| low > 0.0)).then_some(ratio)
 }

@@ -3,6 +3,7 @@
 use super::{build_all, plotted_estimates};
 use crate::figures::diagnostics::{check_plan, find_problems};
 use crate::figures::{Figure, Panel};
+use crate::points::PointTable;
 use crate::trials::Trial;
 use distkv_experiment::Experiment;
 use distkv_experiment::quantity::STAGES;
@@ -33,7 +34,7 @@ impl Run {
     }
 
     fn figure(&self) -> Figure {
-        let mut figures = build_all(&self.experiments, &self.trials).unwrap();
+        let mut figures = build_all(&self.experiments, &PointTable::new(&self.trials)).unwrap();
         assert_eq!(figures.len(), 1);
         figures.remove(0)
     }
@@ -41,8 +42,8 @@ impl Run {
     /// The values that the scheduler learns of, in ascending order.
     fn estimates(&self) -> Vec<f64> {
         let experiment = &self.experiments[0];
-        let trials: Vec<&Trial> = self.trials.iter().collect();
-        let estimates = plotted_estimates(experiment, &experiment.figures[0], &trials);
+        let points = PointTable::new(&self.trials);
+        let estimates = plotted_estimates(experiment, &experiment.figures[0], &points.of("X"));
         ascending(estimates.iter().map(|(_, estimate)| estimate.value()))
     }
 }
@@ -84,7 +85,7 @@ fn a_run_that_lacks_the_trials_of_a_panel_has_no_problem() {
     let experiment = &run.experiments[0];
     let notices = check_plan(experiment, experiment);
     assert!(notices.unwrap().is_empty());
-    let problems = find_problems(&run.experiments, &run.trials);
+    let problems = find_problems(&run.experiments, &PointTable::new(&run.trials));
     assert!(problems.is_empty(), "{problems:?}");
 }
 
@@ -109,7 +110,7 @@ fn percentiles_run_from_the_median_to_the_last_with_enough_samples_beyond_it() {
         let run = Run::new(POLICIES, &format!("{block}\n{option}"));
         let figure = run.figure();
         let panel = figure.first_panel();
-        let points = &panel.points().unwrap().lines[0].points;
+        let points = panel.lines()[0].rows;
         let ends = [&points[0], &points[points.len() - 1]];
         assert_eq!(ends.map(|point| panel.x_value(point).value.as_f64().unwrap()), [first, last]);
         assert_eq!(run.estimates(), drawn_values(&figure), "{option}");
@@ -122,10 +123,10 @@ fn a_load_curve_has_a_point_for_each_number_of_clients_at_its_throughput() {
     let run = Run::new(&format!("{POLICIES}\naxes.clients = [1, 4]"), block);
     let figure = run.figure();
     let panel = figure.first_panel();
-    let coded = &panel.points().unwrap().lines[1];
-    let throughputs: Vec<f64> = coded.points.iter().map(|point| point.x.round()).collect();
+    let coded = panel.lines()[1];
+    let throughputs: Vec<f64> = coded.rows.iter().map(|point| point.x.round()).collect();
     assert_eq!(throughputs, [1996.0, 7984.0]);
-    let interval = figure.throughput_at(&panel.series[coded.series], &coded.points[1]).unwrap();
+    let interval = figure.throughput_at(&panel.series[coded.series], &coded.rows[1]).unwrap();
     assert!(interval.low.unwrap() < 7984.0 && 7985.0 < interval.high.unwrap());
     let coordinates = figure.all_points().flat_map(|point| [point.x, point.y.value()]);
     assert_eq!(run.estimates(), ascending(coordinates));

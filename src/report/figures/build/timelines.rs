@@ -1,7 +1,9 @@
 //! Builds timelines, with the events of their trials.
 
-use super::grid::Grid;
-use crate::figures::{Event, Plot, Timeline, TimelinePoint};
+use super::baselines::Baselines;
+use super::grid::{Cell, Grid};
+use super::panel::Content;
+use crate::figures::{Event, Line, Place, Plot, Row, Timelines, exactly};
 use distkv_experiment::metric::Metric;
 use distkv_experiment::stats::{Estimate, median};
 use distkv_experiment::{PhaseResult, TimelineEvent};
@@ -14,22 +16,44 @@ struct Interval {
     values: Vec<f64>,
 }
 
-/// None if no series has a value of `metric` in any interval.
-pub fn build(metric: &Metric, grid: &Grid<'_>) -> Option<Plot> {
-    let mut timelines = Vec::new();
+pub fn build(metric: &Metric, grid: &Grid<'_>, baselines: &Baselines<'_, '_>) -> Content {
+    let mut rows = Vec::new();
+    let mut timelines = Timelines { events: Vec::new() };
     for (series, group) in grid.groups.iter().enumerate() {
         let runs: Vec<&PhaseResult> =
             group.trials().into_iter().filter_map(|trial| trial.run()).collect();
-        let points = points(metric, &runs);
-        if !points.is_empty() {
-            timelines.push(Timeline { series, points, events: events(&runs) });
+        let count = rows.len();
+        for (start_ms, interval) in intervals(metric, &runs) {
+            let Some(y) = Estimate::of(&interval.values) else { continue };
+            let place = Place::Interval { to_seconds: seconds(start_ms + interval.length_ms) };
+            rows.push(Row { x: seconds(start_ms), ..baselines.row(series, Cell::at(0), place, y) });
         }
+        timelines.events.push(if rows.len() > count { events(&runs) } else { Vec::new() });
     }
-    if timelines.is_empty() { None } else { Some(Plot::Timelines(timelines)) }
+    let lines = Line::all(&rows).into_iter();
+    let summaries = lines.flat_map(|line| phases(line, timelines.most_events())).collect();
+    Content { plot: Plot::Timelines(timelines), rows, summaries }
 }
 
-/// Intervals of several trials are matched by their start.
-fn points(metric: &Metric, runs: &[&PhaseResult]) -> Vec<TimelinePoint> {
+/// The mean of `line` before, between and after the `events`. An interval counts where its middle is.
+fn phases(line: Line<'_>, events: &[Event]) -> Vec<Row> {
+    let mut phases = Vec::new();
+    for number in 0..=events.len() {
+        let from = events[..number].last().map_or(0.0, |event| event.seconds);
+        let until = events.get(number).map_or(f64::INFINITY, |next| next.seconds);
+        let is_within = |row: &&Row| (from..until).contains(&f64::midpoint(row.x, row.x_end()));
+        let values: Vec<f64> =
+            line.rows.iter().filter(is_within).map(|row| row.y.value()).collect();
+        if !values.is_empty() {
+            let y = exactly(values.iter().sum::<f64>() / values.len() as f64);
+            phases.push(Row { place: Place::Phase(number), x: from, y, ..line.rows[0].clone() });
+        }
+    }
+    phases
+}
+
+/// The intervals of several trials are matched by their start, in milliseconds.
+fn intervals(metric: &Metric, runs: &[&PhaseResult]) -> BTreeMap<u64, Interval> {
     let mut intervals: BTreeMap<u64, Interval> = BTreeMap::new();
     for run in runs {
         // Only the last interval has another length.
@@ -41,15 +65,7 @@ fn points(metric: &Metric, runs: &[&PhaseResult]) -> Vec<TimelinePoint> {
             interval.values.extend(metric.at(point));
         }
     }
-    let mut points = Vec::new();
-    for (start_ms, interval) in intervals {
-        if let Some(y) = Estimate::of(&interval.values) {
-            let from_seconds = seconds(start_ms);
-            let to_seconds = seconds(start_ms + interval.length_ms);
-            points.push(TimelinePoint { from_seconds, to_seconds, y });
-        }
-    }
-    points
+    intervals
 }
 
 /// The events of the trials that have as many events as the first trial with any.

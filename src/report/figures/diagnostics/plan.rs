@@ -3,6 +3,7 @@
 use super::problem::{Problem, Selection, missing_ratios, no_ratio};
 use crate::figures::build::{metric_panels, plots_ratios, select};
 use crate::figures::{FigureError, Mixed, build_one};
+use crate::points::{Point, PointTable};
 use crate::trials::Trial;
 use distkv_bench::Phase;
 use distkv_experiment::figure::{FigureKind, FigureSpec};
@@ -40,23 +41,24 @@ enum Outlook {
 /// cannot be drawn under any profile of its file.
 pub fn check_plan(planned: &Experiment, file: &Experiment) -> Result<Vec<String>, FigureError> {
     let trials = stand_ins(planned);
-    let trials: Vec<&Trial> = trials.iter().collect();
+    let table = PointTable::new(&trials);
+    let points = table.of(&planned.id);
     let mut notices = Vec::new();
     if trials.is_empty() {
         return Ok(notices);
     }
     for spec in &planned.figures {
         let id = &spec.id;
-        let parts = metric_panels::parts(planned, spec, &trials);
+        let parts = metric_panels::parts(spec, &points);
         for part in parts.iter().skip(1) {
-            if let Outlook::Mixed(problem) = outlook(planned, &part.spec, &part.trials) {
+            if let Outlook::Mixed(problem) = outlook(planned, &part.spec, &part.points) {
                 let column = &part.panel.column;
                 notices.push(format!("figure {id}: panel {column} is not drawn: {problem}"));
             }
         }
         let of_figure = match parts.first() {
-            Some(part) => outlook(planned, &part.spec, &part.trials),
-            None => outlook(planned, spec, &trials),
+            Some(part) => outlook(planned, &part.spec, &part.points),
+            None => outlook(planned, spec, &points),
         };
         match of_figure {
             Outlook::Complete => {}
@@ -93,17 +95,17 @@ fn is_drawn_by_some_profile(file: &Experiment, id: &str) -> bool {
     let mut profiles = file.profile.keys().filter_map(|name| file.clone().under_profile(name).ok());
     profiles.any(|experiment| {
         let trials = stand_ins(&experiment);
-        let outlook = outlook(&experiment, spec, &trials.iter().collect::<Vec<_>>());
+        let outlook = outlook(&experiment, spec, &PointTable::new(&trials).of(&file.id));
         matches!(outlook, Outlook::Complete | Outlook::Partial(_))
     })
 }
 
-fn outlook(experiment: &Experiment, spec: &FigureSpec, trials: &[&Trial]) -> Outlook {
-    let mut selected = select(experiment, spec, trials);
+fn outlook(experiment: &Experiment, spec: &FigureSpec, points: &[&Point<'_>]) -> Outlook {
+    let mut selected = select(spec, points);
     if selected.is_empty() {
-        return Outlook::Unselected(Selection::check(experiment, spec, trials).problems);
+        return Outlook::Unselected(Selection::check(experiment, spec, points).problems);
     }
-    selected.retain(|trial| will_record(spec, trial.parameters()));
+    selected.retain(|point| will_record(spec, point.parameters()));
     if selected.is_empty() {
         return Outlook::Unrecorded(if spec.kind == FigureKind::Cdf {
             Problem::SamplesNotPlanned(spec.y.clone())
@@ -170,8 +172,8 @@ fn will_record(spec: &FigureSpec, parameters: &Parameters) -> bool {
 }
 
 /// Names the parameters in which the two trials of one point differ.
-fn mixed_trials(mixed: &Mixed, trials: &[&Trial]) -> Problem {
-    let find = |id: &str| trials.iter().find(|trial| trial.result().id == id);
+fn mixed_trials(mixed: &Mixed, points: &[&Point<'_>]) -> Problem {
+    let find = |id: &str| points.iter().find(|point| point.first_trial().result().id == id);
     let mut keys = Vec::new();
     if let Some((first, second)) = find(&mixed.one).zip(find(&mixed.other)) {
         for (key, value) in first.values() {

@@ -1,10 +1,11 @@
 //! What can be wrong with a figure, and the checks that a plan and its results share.
 
-use crate::figures::build::axes::{measured_values, position, values_in_file};
+use crate::figures::build::axes::{measured_values, position, split_by, values_in_file};
 use crate::figures::build::baselines::{Baselines, Unpaired};
 use crate::figures::build::grid::Grid;
+use crate::figures::build::select;
 use crate::names::policy_text;
-use crate::trials::{Trial, same};
+use crate::points::Point;
 use distkv_experiment::figure::FigureSpec;
 use distkv_experiment::metric::Metric;
 use distkv_experiment::{Experiment, Parameter};
@@ -73,22 +74,27 @@ pub(super) struct Selection {
 }
 
 impl Selection {
-    pub fn check(experiment: &Experiment, spec: &FigureSpec, trials: &[&Trial]) -> Self {
+    pub fn check(experiment: &Experiment, spec: &FigureSpec, points: &[&Point<'_>]) -> Self {
         let mut selection = Self::default();
         for (key, wanted) in &spec.only {
             let wanted = serde_json::to_value(wanted).unwrap_or_default();
-            selection.check_key(experiment, key, &wanted, trials);
+            selection.check_key(experiment, key, &wanted, points);
         }
-        let is_any_selected = trials.iter().any(|trial| trial.is_selected(&experiment.id, spec));
-        if selection.problems.is_empty() && !is_any_selected {
+        if selection.problems.is_empty() && select(spec, points).is_empty() {
             let keys = spec.only.keys().cloned().collect();
             selection.problems.push(Problem::UnknownCombination { keys });
         }
         selection
     }
 
-    fn check_key(&mut self, experiment: &Experiment, key: &str, wanted: &Value, trials: &[&Trial]) {
-        let measured = measured_values(experiment, key, trials);
+    fn check_key(
+        &mut self,
+        experiment: &Experiment,
+        key: &str,
+        wanted: &Value,
+        points: &[&Point<'_>],
+    ) {
+        let measured = measured_values(experiment, key, points);
         let is_measured = |value: &Value| position(&measured, value).is_some();
         // The value of a parameter can be a list itself.
         let wanted = match wanted.as_array() {
@@ -120,19 +126,24 @@ impl Selection {
 }
 
 /// Why a figure of ratios has no point.
-pub(super) fn no_ratio(experiment: &Experiment, spec: &FigureSpec, trials: &[&Trial]) -> Problem {
+pub(super) fn no_ratio(
+    experiment: &Experiment,
+    spec: &FigureSpec,
+    points: &[&Point<'_>],
+) -> Problem {
     let Some(baseline) = experiment.baseline.clone() else {
         return Problem::NoBaseline { experiment: experiment.id.clone() };
     };
     if let Some(y_axis) = spec.kind.y_axis() {
         for key in [spec.x.as_str(), y_axis] {
-            let is_positive = |trial: &&Trial| trial.value(key).as_f64().is_some_and(|x| x > 0.0);
-            if !trials.iter().all(is_positive) {
+            let is_positive =
+                |point: &&Point<'_>| point.value(key).as_f64().is_some_and(|x| x > 0.0);
+            if !points.iter().all(is_positive) {
                 return Problem::NoPositiveAxis { key: key.to_owned() };
             }
         }
         if let Some(name) = spec.kind.compared_series()
-            && let Ok(grid) = Grid::new(experiment, spec, trials)
+            && let Ok(grid) = Grid::new(experiment, spec, points)
             && !grid.groups.is_empty()
             && !grid.groups.iter().any(|group| group.is_named(name))
         {
@@ -140,20 +151,18 @@ pub(super) fn no_ratio(experiment: &Experiment, spec: &FigureSpec, trials: &[&Tr
             return Problem::UnknownSeries { option: "of", name: name.to_owned(), known };
         }
     }
-    missing_ratios(experiment, spec, trials).unwrap_or(Problem::NothingToCompare { baseline })
+    missing_ratios(experiment, spec, points).unwrap_or(Problem::NothingToCompare { baseline })
 }
 
 /// The points that have no baseline, if there are any.
 pub(super) fn missing_ratios(
     experiment: &Experiment,
     spec: &FigureSpec,
-    trials: &[&Trial],
+    points: &[&Point<'_>],
 ) -> Option<Problem> {
     let key = spec.adjusted.facet.as_deref().unwrap_or_default();
     let mut unpaired = Vec::new();
-    for value in measured_values(experiment, key, trials) {
-        let of_panel: Vec<&Trial> =
-            trials.iter().copied().filter(|trial| same(trial.value(key), &value)).collect();
+    for (_, of_panel) in split_by(experiment, key, points) {
         let grid = Grid::new(experiment, spec, &of_panel).ok()?;
         unpaired.extend(Baselines::find(experiment, spec, &grid).unpaired);
     }

@@ -6,7 +6,7 @@ use crate::figures::build::axes::{measured_values, position, values_in_file};
 use crate::figures::build::{metric_panels, peak, plots_ratios, select};
 use crate::figures::{Figure, Panel, Plot, build_one, wording};
 use crate::names::{event_name, is_name_part, value_spellings};
-use crate::trials::Trial;
+use crate::points::{Point, PointTable};
 use distkv_experiment::Experiment;
 use distkv_experiment::figure::{Adjusted, FigureKind, FigureSpec};
 use distkv_experiment::metric::Metric;
@@ -22,14 +22,17 @@ pub struct FigureProblem {
 
 /// The problems of all figures of `experiments`. The first of its panels that has trials
 /// stands for a figure.
-pub fn find_problems(experiments: &[Experiment], trials: &[Trial]) -> Vec<FigureProblem> {
-    let trials: Vec<&Trial> = trials.iter().collect();
+pub fn find_problems(experiments: &[Experiment], table: &PointTable<'_>) -> Vec<FigureProblem> {
     let mut found = Vec::new();
     for experiment in experiments {
+        let points = table.of(&experiment.id);
+        if points.is_empty() {
+            continue;
+        }
         for spec in &experiment.figures {
-            let of_figure = match metric_panels::parts(experiment, spec, &trials).first() {
-                Some(part) => problems(experiment, &part.spec, &part.trials),
-                None => problems(experiment, spec, &trials),
+            let of_figure = match metric_panels::parts(spec, &points).first() {
+                Some(part) => problems(experiment, &part.spec, &part.points),
+                None => problems(experiment, spec, &points),
             };
             for problem in of_figure {
                 let experiment = experiment.id.clone();
@@ -58,41 +61,40 @@ pub fn messages<'a>(problems: impl IntoIterator<Item = &'a FigureProblem>) -> Ve
     messages
 }
 
-/// The problems of the figure `spec`; empty if its experiment has no trials at all.
-fn problems(experiment: &Experiment, spec: &FigureSpec, trials: &[&Trial]) -> Vec<Problem> {
-    let trials: Vec<&Trial> =
-        trials.iter().copied().filter(|trial| trial.experiment() == experiment.id).collect();
-    if trials.is_empty() {
-        return Vec::new();
-    }
+/// The problems of the figure `spec`.
+fn problems(experiment: &Experiment, spec: &FigureSpec, points: &[&Point<'_>]) -> Vec<Problem> {
     let Selection { mut problems, is_narrower_than_file } =
-        Selection::check(experiment, spec, &trials);
-    match build_one(experiment, spec, &trials) {
+        Selection::check(experiment, spec, points);
+    match build_one(experiment, spec, points) {
         Ok(None) => {
-            let reason = why_not_drawn(experiment, spec, &trials);
+            let reason = why_not_drawn(experiment, spec, points);
             problems.extend(reason.map(|reason| Problem::NotDrawn(Box::new(reason))));
         }
-        Ok(Some(_)) => problems.extend(why_incomplete(experiment, spec, &trials)),
+        Ok(Some(_)) => problems.extend(why_incomplete(experiment, spec, points)),
         Err(_) => {}
     }
     // A narrower run lacks series that the figure may name.
-    if !is_narrower_than_file && !lacks_series(experiment, spec, &trials) {
-        problems.extend(unknown_names(experiment, spec, &trials));
+    if !is_narrower_than_file && !lacks_series(experiment, spec, points) {
+        problems.extend(unknown_names(experiment, spec, points));
     }
     problems
 }
 
 /// None if the figure selects no trial, which its selection explains.
-fn why_not_drawn(experiment: &Experiment, spec: &FigureSpec, trials: &[&Trial]) -> Option<Problem> {
-    let selected = select(experiment, spec, trials);
+fn why_not_drawn(
+    experiment: &Experiment,
+    spec: &FigureSpec,
+    points: &[&Point<'_>],
+) -> Option<Problem> {
+    let selected = select(spec, points);
     let mut measured = selected.clone();
-    measured.retain(|trial| trial.is_valid() && trial.measure(&spec.y).is_some());
-    if measured.iter().any(|trial| spec.y.lacks_operations(trial.result())) {
-        let is_of_trace = trials.iter().all(|trial| trial.parameters().is_of_trace());
+    measured.retain(|point| !point.measurements(&spec.y).is_empty());
+    if measured.iter().any(|point| point.measured(&spec.y).is_pooled) {
+        let is_of_trace = points.iter().all(|point| point.parameters().is_of_trace());
         let parameter = if is_of_trace { "trace_operations" } else { "duration_ms" };
         Some(Problem::TooFewOperations { metric: spec.y.clone(), parameter })
     } else if plots_ratios(spec) && !measured.is_empty() {
-        Some(no_ratio(experiment, spec, trials))
+        Some(no_ratio(experiment, spec, points))
     } else if selected.is_empty() {
         None
     } else {
@@ -103,57 +105,61 @@ fn why_not_drawn(experiment: &Experiment, spec: &FigureSpec, trials: &[&Trial]) 
 fn why_incomplete(
     experiment: &Experiment,
     spec: &FigureSpec,
-    trials: &[&Trial],
+    points: &[&Point<'_>],
 ) -> Option<Problem> {
     if plots_ratios(spec) {
-        return missing_ratios(experiment, spec, trials);
+        return missing_ratios(experiment, spec, points);
     }
     if !matches!(spec.kind, FigureKind::Lines | FigureKind::Bars | FigureKind::LoadCurve) {
         return None;
     }
-    let problem = missing_ratios(experiment, spec, trials)?;
+    let problem = missing_ratios(experiment, spec, points)?;
     if spec.y.latency().is_some() {
         // A baseline that was measured may only have too few operations for a percentile.
         let of_throughput = FigureSpec { y: Metric::Throughput, ..spec.clone() };
-        missing_ratios(experiment, &of_throughput, trials)?;
+        missing_ratios(experiment, &of_throughput, points)?;
     }
     Some(problem)
 }
 
 /// True if the experiment's file has series for the figure that the run lacks.
-fn lacks_series(experiment: &Experiment, spec: &FigureSpec, trials: &[&Trial]) -> bool {
+fn lacks_series(experiment: &Experiment, spec: &FigureSpec, points: &[&Point<'_>]) -> bool {
     spec.series.iter().filter(|key| !spec.only.contains_key(*key)).any(|key| {
-        let measured = measured_values(experiment, key, trials);
+        let measured = measured_values(experiment, key, points);
         values_in_file(experiment, key).iter().any(|value| position(&measured, value).is_none())
     })
 }
 
 /// The entries of `names` and `order` that are the name of no series.
-fn unknown_names(experiment: &Experiment, spec: &FigureSpec, trials: &[&Trial]) -> Vec<Problem> {
+fn unknown_names(
+    experiment: &Experiment,
+    spec: &FigureSpec,
+    points: &[&Point<'_>],
+) -> Vec<Problem> {
     let Adjusted { names, order, facet, .. } = &spec.adjusted;
     if names.is_empty() && order.is_empty() {
         return Vec::new();
     }
     let adjusted = Adjusted { facet: facet.clone(), ..Adjusted::default() };
     let unadjusted = FigureSpec { adjusted, ..spec.clone() };
-    let Ok(Some(figure)) = build_one(experiment, &unadjusted, trials) else { return Vec::new() };
+    let Ok(Some(figure)) = build_one(experiment, &unadjusted, points) else { return Vec::new() };
     let series = series_names(&figure);
     let mut others: BTreeSet<String> = experiment.baseline.iter().cloned().collect();
     others.extend(figure.series().iter().map(|series| series.name.clone()));
     others.extend(labels(&figure, spec));
     // The legend of a map contains the names that its series were given.
-    if let Ok(Some(adjusted)) = build_one(experiment, spec, trials) {
+    if let Ok(Some(adjusted)) = build_one(experiment, spec, points) {
         others.extend(wording::replaceable_texts(&adjusted));
     }
     // The figure of the peak has labels of its own.
     if let Some(peak_spec) = peak::spec(&unadjusted)
-        && let Ok(Some(peak)) = build_one(experiment, &peak_spec, trials)
+        && let Ok(Some(peak)) = build_one(experiment, &peak_spec, points)
     {
         others.extend(labels(&peak, spec));
     }
     let renamed = names.keys().filter(|key| !is_name_part(key)).map(|name| ("names", name));
     let is_value = |name: &&String| {
-        trials.iter().any(|trial| spec.series.iter().any(|key| trial.value(key) == *name))
+        points.iter().any(|point| spec.series.iter().any(|key| point.value(key) == *name))
     };
     let ordered = order.iter().filter(|name| !is_value(name)).map(|name| ("order", name));
     let mut problems = Vec::new();
@@ -196,7 +202,7 @@ fn labels(figure: &Figure, spec: &FigureSpec) -> Vec<String> {
             labels.extend(value_spellings(&label.value, &label.name));
         }
         if let Plot::Timelines(timelines) = &panel.plot {
-            let events = timelines.iter().flat_map(|timeline| &timeline.events);
+            let events = timelines.events.iter().flatten();
             labels.extend(events.map(|event| event_name(&event.name)));
         }
         if let Plot::Stacked(bars) = &panel.plot {

@@ -1,7 +1,7 @@
 //! Puts the latencies that the FlexRaft paper measured in a cloud beside those of `flexraft-paper`.
 
 use super::{Publication, PublishedSystem, point_beside};
-use crate::figures::{Figure, Panel, Point};
+use crate::figures::{Figure, Panel, Row};
 use distkv_experiment::metric::Statistic;
 use distkv_experiment::quantity::PUT;
 
@@ -26,7 +26,7 @@ const LATENCIES_MS: [[[f64; SIZES_KIB.len()]; SYSTEMS.len()]; 2] = [
 
 /// One of our points, and the paper's latency there.
 pub struct Counterpart<'a> {
-    pub ours: &'a Point,
+    pub ours: &'a Row,
     pub published_ms: f64,
 }
 
@@ -48,15 +48,12 @@ pub fn add_to(figure: &mut Figure) {
 pub fn counterparts(panel: &Panel, system: usize) -> Vec<Counterpart<'_>> {
     let Some(latencies_ms) = published_latencies(panel) else { return Vec::new() };
     let line_of = |system: PublishedSystem| {
-        let mut lines = panel.points().into_iter().flat_map(|points| &points.lines);
-        lines.find(|line| {
-            !line.points.is_empty() && system.corresponds_to(&panel.series[line.series])
-        })
+        panel.lines().into_iter().find(|line| system.corresponds_to(&panel.series[line.series]))
     };
     let copying = line_of(COPYING).filter(|_| system == 0 && failed_nodes(panel) == Some(1));
     let Some(line) = copying.or_else(|| line_of(SYSTEMS[system])) else { return Vec::new() };
     let mut counterparts = Vec::new();
-    for ours in &line.points {
+    for ours in line.rows {
         let bytes = &panel.x_value(ours).value;
         let size = SIZES_KIB.iter().position(|kib| *bytes == kib << 10);
         if let Some(size) = size {
@@ -68,7 +65,7 @@ pub fn counterparts(panel: &Panel, system: usize) -> Vec<Counterpart<'_>> {
 
 /// The paper's latencies for the metric and the failed nodes of `panel`, by system and size.
 fn published_latencies(panel: &Panel) -> Option<&'static [[f64; SIZES_KIB.len()]; SYSTEMS.len()]> {
-    if panel.metric.latency() != Some((PUT, Statistic::Mean)) {
+    if panel.points().is_none() || panel.metric.latency() != Some((PUT, Statistic::Mean)) {
         return None;
     }
     LATENCIES_MS.get(failed_nodes(panel)?)

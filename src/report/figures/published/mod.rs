@@ -4,8 +4,7 @@ pub mod flexraft;
 pub mod thesis;
 pub mod thesis_break_even;
 
-use super::{Line, Panel, Plot, Point, Series, Source};
-use distkv_experiment::stats::Estimate;
+use super::{Figure, Panel, PanelLabel, Place, Row, Series, Source, Split, exactly};
 use serde_json::Value;
 
 #[derive(Clone, Copy, Debug, PartialEq, Eq)]
@@ -62,15 +61,13 @@ impl Publication {
         panel.series.len() - 1
     }
 
-    /// Adds the `points` of `system` to `panel`, unless there are none.
-    fn add_line(self, panel: &mut Panel, system: PublishedSystem, points: Vec<Point>) {
-        if points.is_empty() {
+    /// Adds the `rows` of `system` to `panel`, unless there are none.
+    fn add_line(self, panel: &mut Panel, system: PublishedSystem, rows: Vec<Row>) {
+        if rows.is_empty() {
             return;
         }
         let series = self.add_series(panel, system);
-        if let Plot::Points(plot) = &mut panel.plot {
-            plot.lines.push(Line { series, points });
-        }
+        panel.rows.extend(rows.into_iter().map(|row| Row { series, ..row }));
     }
 }
 
@@ -96,12 +93,16 @@ pub fn drawn_names() -> Vec<String> {
     names
 }
 
-/// A number without an interval.
-pub const fn exactly(median: f64) -> Estimate {
-    Estimate { median, low: None, high: None, trials: 1 }
+/// A published `value` at the position of our point.
+fn point_beside(ours: &Row, value: f64) -> Row {
+    Row { position: ours.position, x: ours.x, ..Row::new(0, Place::Point, exactly(value)) }
 }
 
-/// A published `value` at the position of our point.
-fn point_beside(ours: &Point, value: f64) -> Point {
-    Point::new(ours.position, ours.x, exactly(value), Vec::new())
+/// Puts the panel of the thesis beside the only panel of `figure`.
+fn add_panel(figure: &mut Figure, published: Panel) {
+    figure.panels.push(published);
+    figure.split = Some(Split::Source);
+    for (panel, name) in figure.panels.iter_mut().zip(thesis::PANEL_NAMES) {
+        panel.label = Some(PanelLabel { value: name.into(), name: figure.style.shown(name) });
+    }
 }

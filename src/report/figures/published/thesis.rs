@@ -1,7 +1,7 @@
 //! Puts the published latencies of the thesis beside those of the experiment `thesis`.
 
-use super::{Publication, PublishedSystem, exactly, point_beside};
-use crate::figures::{Figure, Origin, Panel, PanelLabel, Plot, Point, Split};
+use super::{Publication, PublishedSystem, add_panel, point_beside};
+use crate::figures::{Figure, Origin, Panel, Plot, Row, exactly};
 use crate::statistics::latency_model::{Conditions, Sample};
 use distkv_experiment::metric::{Metric, Statistic};
 use distkv_experiment::quantity::PUT;
@@ -95,11 +95,7 @@ pub fn add_to(figure: &mut Figure) {
     } else if figure.split.is_some() {
         figure.panels.iter_mut().for_each(add_lines);
     } else if let Some(published) = published_surface(figure.first_panel()) {
-        figure.split = Some(Split::Source);
-        figure.panels.push(published);
-        for (panel, name) in figure.panels.iter_mut().zip(PANEL_NAMES) {
-            panel.label = Some(PanelLabel { value: name.into(), name: figure.style.shown(name) });
-        }
+        add_panel(figure, published);
     }
 }
 
@@ -120,11 +116,13 @@ fn with_twin(mut ours: Panel) -> Vec<Panel> {
 
 /// One of bandwidth and value size is on the x axis, and the other is the panel's.
 fn add_lines(panel: &mut Panel) {
-    let Some(points) = panel.points() else { return };
+    if panel.points().is_none() {
+        return;
+    }
     let Some(of_panel) = panel.label.as_ref().and_then(|label| label.value.as_f64()) else {
         return;
     };
-    let mut positions: Vec<&Point> = points.all().collect();
+    let mut positions: Vec<&Row> = panel.rows.iter().collect();
     positions.sort_by_key(|point| point.position);
     positions.dedup_by_key(|point| point.position);
     let mut replicated = Vec::new();
@@ -147,17 +145,17 @@ fn add_lines(panel: &mut Panel) {
 /// The ratios that the thesis has for the cells of `ours`; None unless it has all.
 fn published_surface(ours: &Panel) -> Option<Panel> {
     let Plot::Surface(mut surface) = ours.plot.clone() else { return None };
-    for cell in &mut surface.cells {
-        let published =
-            latencies(&ours.metric, surface.xs[cell.x].value, surface.ys[cell.y].value)?;
-        cell.ratio = exactly(published.ratio());
-    }
     for column in &mut surface.xs {
         column.is_simulated = false;
     }
     let mut panel = Panel { origin: Origin::default(), ..ours.clone() };
     surface.series = Publication::Thesis.add_series(&mut panel, CODED);
     surface.baseline = Some(Publication::Thesis.add_series(&mut panel, REPLICATED));
+    for row in &mut panel.rows {
+        let (x, y) = (surface.xs[row.position].value, surface.ys[row.y_position()].value);
+        let ratio = exactly(latencies(&ours.metric, x, y)?.ratio());
+        *row = Row { position: row.position, ..Row::new(surface.series, row.place, ratio) };
+    }
     panel.plot = Plot::Surface(surface);
     Some(panel)
 }

@@ -1,10 +1,10 @@
 //! Puts the break-even plot of all the thesis's measurements beside ours.
 
-use super::thesis::{self, CODED, PANEL_NAMES, REPLICATED};
-use super::{Publication, exactly};
+use super::thesis::{self, CODED, REPLICATED};
+use super::{Publication, add_panel};
 use crate::figures::break_even::{BreakEven, MeasuredPoint};
 use crate::figures::{
-    Axis, AxisValue, Cell, Coordinate, Figure, Origin, Panel, PanelLabel, Plot, Split, Surface,
+    Axis, AxisValue, Coordinate, Figure, Origin, Panel, Place, Plot, Row, Surface, exactly,
 };
 use crate::names::{number_value, parameter_text};
 use crate::statistics::latency_model::Sample;
@@ -35,11 +35,7 @@ pub fn add_to(figure: &mut Figure) {
     if samples.is_empty() {
         return;
     }
-    figure.panels.push(published_panel(figure.first_panel(), &samples));
-    figure.split = Some(Split::Source);
-    for (panel, name) in figure.panels.iter_mut().zip(PANEL_NAMES) {
-        panel.label = Some(PanelLabel { value: name.into(), name: figure.style.shown(name) });
-    }
+    add_panel(figure, published_panel(figure.first_panel(), &samples));
 }
 
 /// The break-even plot of published `samples`. They have no intervals, and are taken as stated.
@@ -53,23 +49,25 @@ fn published_panel(ours: &Panel, samples: &[Sample]) -> Panel {
     let plot = plot(samples);
     let rates = plot.rates();
     let sizes = plot.sizes();
-    let cell = |sample: &Sample| Cell {
-        x: rates.partition_point(|rate| *rate < sample.conditions.rate_mbit),
-        y: sizes.partition_point(|size| *size < sample.conditions.value_bytes),
-        ratio: exactly(sample.subject_ms / sample.baseline_ms),
-    };
     let mut panel = Panel {
         x_axis: with_values(&ours.x_axis, &rates),
         y_axis: Some(with_values(ours.surface_y_axis(), &sizes)),
         origin: Origin::default(),
         ..ours.clone()
     };
+    let series = Publication::Thesis.add_series(&mut panel, CODED);
+    let cell = |sample: &Sample| {
+        let position = rates.partition_point(|rate| *rate < sample.conditions.rate_mbit);
+        let y = sizes.partition_point(|size| *size < sample.conditions.value_bytes);
+        let ratio = exactly(sample.subject_ms / sample.baseline_ms);
+        Row { position, ..Row::new(series, Place::Cell(y), ratio) }
+    };
+    panel.rows = samples.iter().map(cell).collect();
     panel.plot = Plot::Surface(Surface {
-        series: Publication::Thesis.add_series(&mut panel, CODED),
+        series,
         baseline: Some(Publication::Thesis.add_series(&mut panel, REPLICATED)),
         xs: coordinates(&rates),
         ys: coordinates(&sizes),
-        cells: samples.iter().map(cell).collect(),
         break_even: Some(Box::new(plot)),
     });
     panel

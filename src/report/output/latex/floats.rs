@@ -2,7 +2,7 @@
 
 use super::paper::{drawn_width_cm, table_path};
 use super::prose::prose;
-use crate::analysis::plotted::{self, Precision};
+use crate::analysis::precision::{self, Precision};
 use crate::figures::{Figure, Plot};
 use crate::model::FigureReport;
 use crate::render::plot::Theme;
@@ -95,16 +95,16 @@ fn table_caption(figure: &Figure) -> String {
         Plot::Points(_)
         | Plot::Stacked(_)
         | Plot::Surface(_)
-        | Plot::Distributions(_)
+        | Plot::Distributions
         | Plot::Timelines(_) => format!("{data}."),
     }
 }
 
 /// The rest of the caption of a table whose values have intervals.
 fn intervals_clause(figure: &Figure) -> &'static str {
-    let mut numbers = plotted::numbers(figure);
-    numbers.retain(|number| number.is_primary && number.estimate.low.is_some());
-    match numbers.iter().filter(|number| number.estimate.is_exact()).count() {
+    let mut numbers = precision::estimates(figure);
+    numbers.retain(|number| number.low.is_some());
+    match numbers.iter().filter(|number| number.is_exact()).count() {
         0 => ", with 95\\,\\% confidence intervals in parentheses.",
         count if count == numbers.len() => ", which were identical in all trials.",
         _ => ", with 95\\,\\% confidence intervals in parentheses where the trials differed.",

@@ -3,10 +3,10 @@
 
 use super::floats::TableFloat;
 use super::prose::prose;
-use crate::analysis::plotted::Precision;
+use crate::analysis::precision::Precision;
 use crate::analysis::scope::Scope;
 use crate::figures::footnote::is_lasting_distortion;
-use crate::figures::{Figure, Origin, Point};
+use crate::figures::{Figure, Origin, Row};
 use crate::format::{listed, trials_text};
 use crate::model::{Chapter, Report};
 use crate::text::caption::setup::shared_machine;
@@ -184,7 +184,7 @@ impl Threats<'_> {
     }
 
     /// `3 of the 28 points in Figure 6, and at every point in Figure 2`; None without such points.
-    fn points_with(&self, chosen: impl Fn(&Point) -> bool) -> Option<String> {
+    fn points_with(&self, chosen: impl Fn(&Row) -> bool) -> Option<String> {
         let counts = |evidence: &Evidence<'_>| {
             let points = || evidence.figure.all_points();
             (points().filter(|point| chosen(point)).count(), points().count())
@@ -356,12 +356,12 @@ impl Evidence<'_> {
     }
 }
 
-fn is_window_bound(point: &Point) -> bool {
+fn is_window_bound(point: &Row) -> bool {
     point.notes.iter().any(|note| note.bottleneck() == Some("the send windows"))
 }
 
 /// False for a point whose links were saturated too.
-fn is_cpu_bound(point: &Point) -> bool {
+fn is_cpu_bound(point: &Row) -> bool {
     let names_cores = |note: &Note| note.bottleneck() == Some("the cores");
     let were_cores_full = point.has(Note::PEAK_OF_CORES) || point.notes.iter().any(names_cores);
     // Other processes fill the cores too, and have a paragraph of their own.

@@ -12,8 +12,9 @@ const CROWDED_LINES: usize = 4;
 
 pub(super) fn draw(figure: &Figure, theme: &Theme, is_bare: bool) -> Result<Canvas, PlotError> {
     let mut size = SheetSize::new(figure.style.width, theme.width_cm, theme.height_cm);
-    let mut plots = figure.panels.iter().filter_map(Panel::points);
-    size.is_crowded = plots.any(|points| !points.as_bars && points.lines.len() >= CROWDED_LINES);
+    size.is_crowded = figure.panels.iter().any(|panel| {
+        panel.points().is_some_and(|points| !points.as_bars) && panel.lines().len() >= CROWDED_LINES
+    });
     size.is_crowded |= break_even::is_shown_by(figure);
     size.limit_columns(figure.extras.panels_per_row);
     let panel_width = size.estimated_panel_width(figure.panels.len());
@@ -88,6 +89,7 @@ mod tests {
     use super::*;
     use crate::figures::diagnostics::find_problems;
     use crate::figures::samples;
+    use crate::points::PointTable;
     use crate::trials::Trial;
 
     #[test]
@@ -99,7 +101,8 @@ mod tests {
              names = { 'hollow points: errors > 1 %' = 'galat' }",
         );
         assert!(caption::footnote(&samples::figure(&experiment, &results)).starts_with("galat"));
-        let problems = find_problems(&[experiment], &Trial::from_results(&results));
+        let problems =
+            find_problems(&[experiment], &PointTable::new(&Trial::from_results(&results)));
         assert!(problems.is_empty(), "{problems:?}");
     }
 
@@ -118,7 +121,8 @@ mod tests {
         for text in ["laju", "tinggi", "batas"] {
             assert!(markup.contains(&format!(">{text}</text>")), "{text}");
         }
-        let problems = find_problems(&[experiment], &Trial::from_results(&results));
+        let problems =
+            find_problems(&[experiment], &PointTable::new(&Trial::from_results(&results)));
         assert!(problems.is_empty(), "{problems:?}");
     }
 }

@@ -5,7 +5,7 @@ use super::sheet::{Axis, LegendEntry, Sample, Scale, ScaleStart};
 use super::style::SeriesStyle;
 use super::system::System;
 use super::{Theme, kinds};
-use crate::figures::{Figure, Panel, Point};
+use crate::figures::{Figure, Line, Panel, Row};
 use distkv_experiment::Parameter;
 use distkv_experiment::figure::PERCENTILE;
 use distkv_experiment::quantity::Unit;
@@ -13,6 +13,8 @@ use distkv_experiment::quantity::Unit;
 pub(super) struct PanelContext<'a> {
     pub figure: &'a Figure,
     pub panel: &'a Panel,
+    /// The rows of the panel by series.
+    pub lines: Vec<Line<'a>>,
     theme: &'a Theme,
     /// One for each line of the plot, or for each part of its bars, in the plot's order.
     pub series: Vec<StyledSeries<'a>>,
@@ -42,7 +44,7 @@ impl<'a> PanelContext<'a> {
     pub fn for_all_panels(figure: &'a Figure, theme: &'a Theme, estimated_width: i32) -> Vec<Self> {
         let panels = || figure.panels.iter();
         let shared_x_values: Vec<f64> =
-            panels().flat_map(|panel| kinds::for_panel(panel).shared_x_values()).collect();
+            panels().flat_map(|panel| kinds::for_panel(panel).shared_x_values(panel)).collect();
         let all_y_values: Vec<f64> = panels().flat_map(y_values).collect();
         // The titles of panels with several metrics state the units, which must then stay as they
         // are.
@@ -53,9 +55,10 @@ impl<'a> PanelContext<'a> {
         };
 
         let mut figure_bounds = Vec::new();
-        let context = |panel| Self {
+        let context = |panel: &'a Panel| Self {
             figure,
             panel,
+            lines: panel.lines(),
             theme,
             series: styled_series(figure, panel, theme),
             bound_indices: merge_bounds(&mut figure_bounds, panel),
@@ -77,34 +80,28 @@ impl<'a> PanelContext<'a> {
     }
 
     /// The style of a point of the line with this index.
-    pub fn point_style(&self, line_index: usize, point: &Point) -> SeriesStyle {
+    pub fn point_style(&self, line_index: usize, point: &Row) -> SeriesStyle {
         let style = self.series[line_index].style;
-        self.style_on_x(self.panel, line_index, point, style).unwrap_or(style)
+        self.style_on_x(self.panel, point, style).unwrap_or(style)
     }
 
     /// True if the x axis names a system for every point, and not just its code.
     pub fn has_systems_on_x(&self) -> bool {
-        let Some(points) = self.panel.points() else { return false };
         let has_own_style =
-            |point| self.style_on_x(self.panel, 0, point, self.series[0].style).is_some();
-        self.panel.x_axis.key != "code" && points.all().all(has_own_style)
+            |point| self.style_on_x(self.panel, point, self.series[0].style).is_some();
+        self.panel.x_axis.key != "code" && self.panel.rows.iter().all(has_own_style)
     }
 
     /// The distinct styles that the points of `series` have in all panels.
     pub fn styles_along_x(&self, series: &StyledSeries<'_>) -> Vec<SeriesStyle> {
         let mut styles = Vec::new();
         for panel in &self.figure.panels {
-            let lines = panel.points().into_iter().flat_map(|points| &points.lines);
-            for (line_index, line) in lines.enumerate() {
-                if panel.series[line.series].legend != series.label {
-                    continue;
-                }
-                for point in &line.points {
-                    let on_x = self.style_on_x(panel, line_index, point, series.style);
-                    let style = on_x.unwrap_or(series.style);
-                    if !styles.contains(&style) {
-                        styles.push(style);
-                    }
+            for point in
+                panel.rows.iter().filter(|row| panel.series[row.series].legend == series.label)
+            {
+                let style = self.style_on_x(panel, point, series.style).unwrap_or(series.style);
+                if !styles.contains(&style) {
+                    styles.push(style);
                 }
             }
         }
@@ -115,12 +112,10 @@ impl<'a> PanelContext<'a> {
     fn style_on_x(
         &self,
         panel: &Panel,
-        line_index: usize,
-        point: &Point,
+        point: &Row,
         of_series: SeriesStyle,
     ) -> Option<SeriesStyle> {
-        let lines = &panel.points()?.lines;
-        let series = &panel.series[lines[line_index].series];
+        let series = &panel.series[point.series];
         let key = panel.x_axis.key.as_str();
         let value = &panel.x_value(point).value;
         if key == "label" && series.parameters.is_empty() {
@@ -130,13 +125,13 @@ impl<'a> PanelContext<'a> {
         // Along an axis of systems, only the styles of the series can tell routes apart.
         let is_of_system = |own: &str| System::KEYS.contains(&own);
         let has_condition = series.parameters.iter().any(|(own, _)| !is_of_system(own));
-        if !is_of_system(key) || has_condition && lines.len() > 1 {
+        if !is_of_system(key) || has_condition && panel.lines().len() > 1 {
             return None;
         }
         let mut parameters = series.parameters.clone();
         parameters.push(key, value.clone());
         let system = System::in_panel(&parameters, panel);
-        if lines.len() > 1 && series.parameters.contains("code") {
+        if panel.lines().len() > 1 && series.parameters.contains("code") {
             return None;
         }
         match system.style() {

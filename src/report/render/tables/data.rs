@@ -4,12 +4,9 @@
 //! the same columns for any number of trials. Rows are in the order in which the values are drawn, and
 //! bounds come last: the page finds the row of a drawn point by its position.
 
-use crate::figures::bounds::Bound;
-use crate::figures::break_even::{BreakEven, BreakEvenPanel};
-use crate::figures::{
-    Axis, Distribution, Figure, Line, Panel, Plot, Points, Series, Source, StackedBars, Surface,
-    Timeline, XKind,
-};
+use crate::figures::bounds::{Bound, BoundPoint};
+use crate::figures::break_even::{BreakEven, BreakEvenPanel, MeasuredPoint};
+use crate::figures::{Axis, Figure, Panel, Place, Plot, Row, Series, Source, XKind};
 use crate::format::table::{Column, Field, Table};
 use crate::format::trials_text;
 use crate::names::{column_name, event_name, legend_name, metric_column, metric_label};
@@ -19,28 +16,33 @@ use distkv_experiment::stats::{Estimate, RANGE_BELOW};
 use distkv_experiment::{Parameter, terms};
 use serde_json::Value;
 
-/// The table of one panel, with the rows of its bounds apart.
-struct PanelTable {
-    table: Table,
-    bound_rows: Vec<Vec<Field>>,
-}
-
 /// If the figure has several panels, the first column names the panel.
 pub fn data_table(figure: &Figure) -> Table {
-    let mut table = Table { columns: Vec::new(), rows: Vec::new() };
+    let mut table = Table { columns: columns(figure.first_panel()), rows: Vec::new() };
     let mut bound_rows = Vec::new();
     for panel in &figure.panels {
-        let mut of_panel = panel_table(panel);
-        if let Some(label) = &panel.label {
-            for row in of_panel.table.rows.iter_mut().chain(&mut of_panel.bound_rows) {
-                row.insert(0, Field::Named(label.value.clone(), label.name.clone()));
-            }
+        let labelled = |fields: Vec<Field>| -> Vec<Field> {
+            let label = panel.label.iter();
+            label
+                .map(|label| Field::Named(label.value.clone(), label.name.clone()))
+                .chain(fields)
+                .collect()
+        };
+        let break_even = BreakEvenPanel::new(panel).map(|found| found.plot);
+        // Only points have notes of their own. Any other row has those of the panel.
+        let notes = panel.points().is_none().then(|| notes_of_panel(panel));
+        for (index, row) in panel.rows.iter().enumerate() {
+            let mut fields = fields(panel, row);
+            fields.extend(
+                break_even.iter().flat_map(|plot| latency_fields(plot, &plot.points[index])),
+            );
+            fields.extend(notes.clone());
+            table.rows.push(labelled(fields));
         }
-        if table.columns.is_empty() {
-            table.columns = of_panel.table.columns;
+        for bound in panel.points().into_iter().flat_map(|points| &points.bounds) {
+            let rows = bound.points.iter().map(|point| bound_fields(panel, bound, point));
+            bound_rows.extend(rows.map(labelled));
         }
-        table.rows.extend(of_panel.table.rows);
-        bound_rows.extend(of_panel.bound_rows);
     }
     table.rows.extend(bound_rows);
     if let Some(split) = &figure.split {
@@ -59,195 +61,153 @@ pub fn data_table(figure: &Figure) -> Table {
     table
 }
 
-fn panel_table(panel: &Panel) -> PanelTable {
-    let mut table = match &panel.plot {
-        Plot::Points(points) => return points_table(panel, points),
-        Plot::Stacked(bars) => stacks_table(panel, bars),
-        Plot::Timelines(timelines) => timelines_table(panel, timelines),
-        Plot::Distributions(distributions) => distributions_table(panel, distributions),
-        Plot::Surface(surface) => surface_table(panel, surface),
-    };
-    if let Some(break_even) = BreakEvenPanel::new(panel) {
-        add_latencies(&mut table, break_even.plot);
+fn columns(panel: &Panel) -> Vec<Column> {
+    let x = axis_column(&panel.x_axis);
+    let source = Column::for_programs("source");
+    let mut columns = series_columns(panel, "series");
+    match &panel.plot {
+        Plot::Points(points) => {
+            columns.push(x);
+            if points.x_kind == XKind::Throughput {
+                columns.push(column_of(&Metric::Throughput));
+            }
+            let name =
+                if panel.style.ratio { ratio_column(panel) } else { metric_column(&panel.metric) };
+            columns
+                .extend(estimate_columns(panel, Column::new(&name, &panel.y_quantity().label())));
+            columns.extend([source, Column::new("notes", "notes")]);
+            return columns;
+        }
+        Plot::Stacked(bars) => {
+            let name = column_name(&bars.written_quantity, bars.quantity.unit);
+            columns = series_columns(panel, "bar");
+            columns.extend([x, Column::new("part", "part")]);
+            columns.extend(estimate_columns(panel, Column::new(&name, &bars.heading)));
+            columns.push(source);
+        }
+        Plot::Timelines(_) => {
+            columns.push(Column::new("from_seconds", "from (s)"));
+            columns.push(Column::new("to_seconds", "to (s)"));
+            columns.extend(estimate_columns(panel, column_of(&panel.metric)));
+            columns.extend([source, Column::new("event", "event")]);
+        }
+        Plot::Distributions => {
+            let share = Column::new("share_at_or_below", "share at or below");
+            columns.extend([column_of(&panel.metric), share, source]);
+        }
+        Plot::Surface(surface) => {
+            let series = &panel.series[surface.series].legend;
+            let heading = format!("{series} over {}", surface.baseline_name(&panel.series));
+            columns = ["series", "baseline"].map(Column::for_programs).into();
+            columns.extend([x, axis_column(panel.surface_y_axis())]);
+            columns.extend(estimate_columns(panel, Column::new(&ratio_column(panel), &heading)));
+            columns.push(source);
+            if surface.break_even.is_some() {
+                columns.push(Column::new("series_ms", "latency (ms)"));
+                columns.push(Column::new("baseline_ms", "baseline latency (ms)"));
+                columns.extend(
+                    ["faster", "model_series_ms", "model_baseline_ms"].map(Column::for_programs),
+                );
+            }
+        }
     }
-    // These rows have no notes of their own, so each has those of the panel.
+    columns.push(Column::for_programs("notes_of_figure"));
+    columns
+}
+
+/// The fields of `row` under [`columns`], up to those of a break-even plot.
+fn fields(panel: &Panel, row: &Row) -> Vec<Field> {
+    let series = &panel.series[row.series];
+    let estimate = estimate_fields(panel, &row.y);
+    let source = source_field(series.source);
+    let mut fields = series_fields(panel, &series.legend, Some(series));
+    match &panel.plot {
+        Plot::Points(points) => {
+            fields.push(axis_field(&panel.x_axis, row.position));
+            if points.x_kind == XKind::Throughput {
+                fields.push(Field::Number(row.x));
+            }
+            fields.extend(estimate);
+            fields.extend([source, notes_of_row(series, row)]);
+        }
+        Plot::Stacked(bars) => {
+            let part = if let Place::Part(part) = row.place {
+                Field::Named(bars.written_parts[part].as_str().into(), bars.parts[part].clone())
+            } else {
+                Field::Named("sum".into(), "total".to_owned())
+            };
+            fields.extend([axis_field(&panel.x_axis, row.position), part]);
+            fields.extend(estimate);
+            fields.push(source);
+        }
+        Plot::Timelines(timelines) => {
+            let events = timelines.events[row.series].iter();
+            let events = events.filter(|event| (row.x..row.x_end()).contains(&event.seconds));
+            let events: Vec<&str> = events.map(|event| event.name.as_str()).collect();
+            let names: Vec<String> = events.iter().map(|event| event_name(event)).collect();
+            fields.extend([row.x, row.x_end()].map(Field::Number));
+            fields.extend(estimate);
+            fields.extend([source, Field::Named(events.join("; ").into(), names.join("; "))]);
+        }
+        Plot::Distributions => {
+            fields.extend([Field::Number(row.y.value()), Field::Number(row.x), source]);
+        }
+        Plot::Surface(surface) => {
+            let baseline =
+                surface.baseline.map_or(panel.baseline_name(), |index| &panel.series[index].legend);
+            let is_simulated = surface.xs[row.position].is_simulated;
+            let x = panel.x_value(row);
+            fields = vec![Field::plain(&series.legend), Field::plain(baseline)];
+            fields.push(Field::Named(x.value.clone(), legend_name(&x.text, is_simulated)));
+            fields.push(axis_field(panel.surface_y_axis(), row.y_position()));
+            fields.extend(estimate);
+            fields.push(if is_simulated { source_field(Source::Simulated) } else { source });
+        }
+    }
+    fields
+}
+
+fn bound_fields(panel: &Panel, bound: &Bound, point: &BoundPoint) -> Vec<Field> {
+    let mut fields = series_fields(panel, &bound.name, None);
+    fields.extend([axis_field(&panel.x_axis, point.position), Field::Number(point.y)]);
+    fields.extend([Field::Empty, Field::Empty, Field::Empty, Field::Empty]);
+    fields.push(Field::plain("theory"));
+    fields.push(Field::Named(bound.note().into(), "calculated".to_owned()));
+    fields
+}
+
+/// The measured latencies at a `point` of a break-even plot, its outcome, and the modelled ones.
+fn latency_fields(plot: &BreakEven, point: &MeasuredPoint) -> Vec<Field> {
+    let mut fields =
+        Vec::from([point.sample.subject_ms, point.sample.baseline_ms].map(Field::Number));
+    fields.push(Field::plain(point.outcome.key()));
+    fields.extend(match &plot.model {
+        Ok(model) => {
+            let modelled = model.predict(point.sample.conditions);
+            [modelled.subject_ms, modelled.baseline_ms].map(Field::Number)
+        }
+        Err(_) => [Field::Empty, Field::Empty],
+    });
+    fields
+}
+
+fn notes_of_row(series: &Series, row: &Row) -> Field {
+    let mut notes: Vec<&str> = row.notes.iter().map(|note| note.key()).collect();
+    if row.y.is_exact() {
+        notes.push(Note::DETERMINISTIC.key());
+    }
+    if series.is_simulated() {
+        notes.push("simulated");
+    }
+    let terms: Vec<&str> = notes.iter().map(|key| terms::note(key)).collect();
+    Field::Named(notes.join("; ").into(), terms.join("; "))
+}
+
+fn notes_of_panel(panel: &Panel) -> Field {
     let notes = panel.origin.notes.iter();
     let notes: Vec<String> =
         notes.map(|(note, count)| format!("{} in {}", note.key(), trials_text(*count))).collect();
-    table.columns.push(Column::for_programs("notes_of_figure"));
-    for row in &mut table.rows {
-        row.push(Field::Text(notes.join("; ")));
-    }
-    PanelTable { table, bound_rows: Vec::new() }
-}
-
-fn points_table(panel: &Panel, points: &Points) -> PanelTable {
-    let mut columns = series_columns(panel, "series");
-    columns.push(axis_column(&panel.x_axis));
-    if points.x_kind == XKind::Throughput {
-        columns.push(column_of(&Metric::Throughput));
-    }
-    let name = if panel.style.ratio { ratio_column(panel) } else { metric_column(&panel.metric) };
-    columns.extend(estimate_columns(panel, Column::new(&name, &panel.y_quantity().label())));
-    columns.extend([Column::for_programs("source"), Column::new("notes", "notes")]);
-    let rows = points.lines.iter().flat_map(|line| line_rows(panel, points, line)).collect();
-    let bound_rows = points.bounds.iter().flat_map(|bound| bound_rows(panel, bound)).collect();
-    PanelTable { table: Table { columns, rows }, bound_rows }
-}
-
-fn line_rows(panel: &Panel, points: &Points, line: &Line) -> Vec<Vec<Field>> {
-    let series = &panel.series[line.series];
-    let mut rows = Vec::new();
-    for point in &line.points {
-        let mut notes: Vec<&str> = point.notes.iter().map(|note| note.key()).collect();
-        if point.y.is_exact() {
-            notes.push(Note::DETERMINISTIC.key());
-        }
-        if series.is_simulated() {
-            notes.push("simulated");
-        }
-        let mut row = series_fields(panel, &series.legend, Some(series));
-        row.push(axis_field(&panel.x_axis, point.position));
-        if points.x_kind == XKind::Throughput {
-            row.push(Field::Number(point.x));
-        }
-        row.extend(estimate_fields(panel, &point.y));
-        let terms: Vec<&str> = notes.iter().map(|key| terms::note(key)).collect();
-        row.extend([
-            source_field(series.source),
-            Field::Named(notes.join("; ").into(), terms.join("; ")),
-        ]);
-        rows.push(row);
-    }
-    rows
-}
-
-fn bound_rows(panel: &Panel, bound: &Bound) -> Vec<Vec<Field>> {
-    let mut rows = Vec::new();
-    for point in &bound.points {
-        let mut row = series_fields(panel, &bound.name, None);
-        row.extend([axis_field(&panel.x_axis, point.position), Field::Number(point.y)]);
-        row.extend([Field::Empty, Field::Empty, Field::Empty, Field::Empty]);
-        row.push(Field::plain("theory"));
-        row.push(Field::Named(bound.note().into(), "calculated".to_owned()));
-        rows.push(row);
-    }
-    rows
-}
-
-fn stacks_table(panel: &Panel, bars: &StackedBars) -> Table {
-    let quantity = &bars.quantity;
-    let name = column_name(&bars.written_quantity, quantity.unit);
-    let mut columns = series_columns(panel, "bar");
-    columns.extend([axis_column(&panel.x_axis), Column::new("part", "part")]);
-    columns.extend(estimate_columns(panel, Column::new(&name, &bars.heading)));
-    columns.push(Column::for_programs("source"));
-    let mut rows = Vec::new();
-    for stack in &bars.stacks {
-        let series = &panel.series[stack.series];
-        let measured =
-            bars.written_parts.iter().zip(&stack.parts).filter(|(_, height)| height.is_some());
-        let written_names = measured.map(|(name, _)| name.as_str()).chain(["sum"]);
-        for ((part, height), written) in bars.named_parts(stack).zip(written_names) {
-            let mut row = series_fields(panel, &series.legend, Some(series));
-            row.extend([
-                axis_field(&panel.x_axis, stack.position),
-                Field::Named(written.into(), part.to_owned()),
-            ]);
-            row.extend(estimate_fields(panel, &height));
-            row.push(source_field(series.source));
-            rows.push(row);
-        }
-    }
-    Table { columns, rows }
-}
-
-fn timelines_table(panel: &Panel, timelines: &[Timeline]) -> Table {
-    let mut columns = series_columns(panel, "series");
-    columns.extend([Column::new("from_seconds", "from (s)"), Column::new("to_seconds", "to (s)")]);
-    columns.extend(estimate_columns(panel, column_of(&panel.metric)));
-    columns.extend([Column::for_programs("source"), Column::new("event", "event")]);
-    let mut rows = Vec::new();
-    for timeline in timelines {
-        let series = &panel.series[timeline.series];
-        for point in &timeline.points {
-            let interval = point.from_seconds..point.to_seconds;
-            let events = timeline.events.iter().filter(|event| interval.contains(&event.seconds));
-            let events: Vec<&str> = events.map(|event| event.name.as_str()).collect();
-            let mut row = series_fields(panel, &series.legend, Some(series));
-            row.extend([Field::Number(point.from_seconds), Field::Number(point.to_seconds)]);
-            row.extend(estimate_fields(panel, &point.y));
-            let names: Vec<String> = events.iter().map(|event| event_name(event)).collect();
-            row.push(source_field(series.source));
-            row.push(Field::Named(events.join("; ").into(), names.join("; ")));
-            rows.push(row);
-        }
-    }
-    Table { columns, rows }
-}
-
-fn distributions_table(panel: &Panel, distributions: &[Distribution]) -> Table {
-    let mut columns = series_columns(panel, "series");
-    columns.push(column_of(&panel.metric));
-    columns.push(Column::new("share_at_or_below", "share at or below"));
-    columns.push(Column::for_programs("source"));
-    let mut rows = Vec::new();
-    for Distribution { series, values, .. } in distributions {
-        let series = &panel.series[*series];
-        for (index, value) in values.iter().enumerate() {
-            let share = (index + 1) as f64 / values.len() as f64;
-            let mut row = series_fields(panel, &series.legend, Some(series));
-            row.extend([Field::Number(*value), Field::Number(share), source_field(series.source)]);
-            rows.push(row);
-        }
-    }
-    Table { columns, rows }
-}
-
-fn surface_table(panel: &Panel, surface: &Surface) -> Table {
-    let series = &panel.series[surface.series];
-    let baseline = surface.baseline_name(&panel.series);
-    let y_axis = panel.surface_y_axis();
-    let heading = format!("{} over {baseline}", series.legend);
-    let mut columns = vec![Column::for_programs("series"), Column::for_programs("baseline")];
-    columns.extend([axis_column(&panel.x_axis), axis_column(y_axis)]);
-    columns.extend(estimate_columns(panel, Column::new(&ratio_column(panel), &heading)));
-    columns.push(Column::for_programs("source"));
-    let baseline = if surface.baseline.is_some() { baseline } else { panel.baseline_name() };
-    let mut rows = Vec::new();
-    for cell in &surface.cells {
-        let is_simulated = surface.xs[cell.x].is_simulated;
-        let x = &panel.x_axis.values[cell.x];
-        let mut row = vec![Field::plain(&series.legend), Field::plain(baseline)];
-        row.push(Field::Named(x.value.clone(), legend_name(&x.text, is_simulated)));
-        row.push(axis_field(y_axis, cell.y));
-        row.extend(estimate_fields(panel, &cell.ratio));
-        row.push(source_field(if is_simulated { Source::Simulated } else { series.source }));
-        rows.push(row);
-    }
-    Table { columns, rows }
-}
-
-/// Adds the measured and the modelled latencies to the rows of a surface.
-fn add_latencies(table: &mut Table, plot: &BreakEven) {
-    table.columns.extend([
-        Column::new("series_ms", "latency (ms)"),
-        Column::new("baseline_ms", "baseline latency (ms)"),
-        Column::for_programs("faster"),
-        Column::for_programs("model_series_ms"),
-        Column::for_programs("model_baseline_ms"),
-    ]);
-    for (row, point) in table.rows.iter_mut().zip(&plot.points) {
-        row.extend([point.sample.subject_ms, point.sample.baseline_ms].map(Field::Number));
-        row.push(Field::plain(point.outcome.key()));
-        row.extend(match &plot.model {
-            Ok(model) => {
-                let modelled = model.predict(point.sample.conditions);
-                [modelled.subject_ms, modelled.baseline_ms].map(Field::Number)
-            }
-            Err(_) => [Field::Empty, Field::Empty],
-        });
-    }
+    Field::Text(notes.join("; "))
 }
 
 /// The parameters that tell series apart, without the one on the x axis, which has its own column.

@@ -2,12 +2,11 @@
 //! series. Each cell holds an estimate with its interval.
 
 use crate::figures::{
-    Distribution, Figure, Panel, Plot, Point, Points, Split, StackedBars, Surface, Timeline, XKind,
-    footnote, wording,
+    Figure, Panel, Place, Plot, Row, Split, StackedBars, Surface, XKind, footnote, wording,
 };
 use crate::format::table::{Field, PageLayout, Pivot};
 use crate::format::{LargerUnit, listed, number_text, ratio_number, with_unit};
-use crate::names::{condition_text, legend_name};
+use crate::names::{condition_text, legend_name, metric_label};
 use crate::text::break_even;
 use crate::trials::Note;
 use distkv_experiment::Parameter;
@@ -34,12 +33,8 @@ pub fn print_table(figure: &Figure) -> PageLayout {
         None if !figure.extras.by_clients.is_empty() => {
             stacked_panels(figure, &figure.extras.by_clients, &Split::Metric)
         }
-        None => match figure.first_panel().points() {
-            Some(points) if is_sparse(figure.first_panel(), points) => {
-                grouped_by_series(figure.first_panel(), points)
-            }
-            Some(_) | None => panel_cells(figure, figure.first_panel()),
-        },
+        None if is_sparse(figure.first_panel()) => grouped_by_series(figure.first_panel()),
+        None => panel_cells(figure, figure.first_panel()),
         Some(split) => stacked_panels(figure, &figure.panels, split),
     };
     let mut layout = PageLayout {
@@ -56,7 +51,7 @@ pub fn print_table(figure: &Figure) -> PageLayout {
 /// The note that explains the daggers in the table of `figure`, if it has any.
 pub fn dagger_note(figure: &Figure) -> Option<String> {
     let is_marked = |note: &Note| {
-        let mut hollow = figure.all_points().filter(|point| point.is_hollow);
+        let mut hollow = figure.all_points().filter(|point| point.is_hollow());
         hollow.any(|point| {
             point.has(*note) && (figure.is_load_curve() || point.flaws().contains(note))
         })
@@ -135,120 +130,116 @@ fn remove_common_position(layout: &mut PageLayout) {
 }
 
 fn panel_cells(figure: &Figure, panel: &Panel) -> PanelCells {
-    match &panel.plot {
-        Plot::Points(points) if points.x_kind == XKind::Throughput => load_curves(panel, points),
-        Plot::Points(points) => points_and_bounds(figure, panel, points),
-        Plot::Stacked(bars) => stacks(figure, panel, bars),
-        Plot::Timelines(lines) => timelines(panel, lines),
-        Plot::Distributions(lines) => quantiles(panel, lines),
-        Plot::Surface(ratios) if figure.has_several_metrics() => map(figure, panel, ratios),
-        Plot::Surface(ratios) => surface(figure, panel, ratios),
-    }
+    let (heading, label_heading, cells) = match &panel.plot {
+        Plot::Points(points) if points.x_kind == XKind::Throughput => {
+            let latency = panel.y_quantity().label();
+            let heading = format!("throughput (ops/s), with {latency} in parentheses");
+            (heading, x_heading(panel), load_curves(panel))
+        }
+        Plot::Points(_) => (y_heading(panel), x_heading(panel), points_and_bounds(figure, panel)),
+        Plot::Stacked(bars) => return stacks(figure, panel, bars),
+        Plot::Timelines(_) => {
+            (y_heading(panel), panel.style.shown(wording::TIME), timelines(panel))
+        }
+        Plot::Distributions => {
+            // The label of the y axis is that of the shares, and not of the quantiles.
+            (metric_label(&panel.metric), "percentile".to_owned(), quantiles(panel))
+        }
+        Plot::Surface(surface) => {
+            let heading = if figure.has_several_metrics() {
+                maps_heading(figure)
+            } else {
+                panel.style.shown(&wording::MapLegend::new(figure, panel, surface).ratio)
+            };
+            (heading, panel.surface_y_axis().label.clone(), ratios(figure, panel, surface))
+        }
+    };
+    PanelCells { heading, label_headings: vec![label_heading], cells }
 }
 
-fn points_and_bounds(figure: &Figure, panel: &Panel, points: &Points) -> PanelCells {
+fn points_and_bounds(figure: &Figure, panel: &Panel) -> Pivot {
     let mut cells = Pivot::with_columns(panel.legend());
-    let mut positions: Vec<&Point> = points.all().collect();
-    positions.sort_by(|left, right| left.x.total_cmp(&right.x));
-    for position in positions.into_iter().map(|point| point.position) {
+    let mut rows: Vec<&Row> = panel.rows.iter().collect();
+    rows.sort_by(|left, right| left.x.total_cmp(&right.x));
+    for row in rows {
         // The heading above the rows is that of the first panel.
-        let row = if figure.has_several_metrics() && panel.x_axis.label != figure.x_axis().label {
-            let value = &panel.x_axis.values[position].value;
-            vec![condition_text(&panel.x_axis.key, value)]
+        let label = if figure.has_several_metrics() && panel.x_axis.label != figure.x_axis().label {
+            condition_text(&panel.x_axis.key, &panel.x_value(row).value)
         } else {
-            vec![row_label(panel, position)]
+            row_label(panel, row.position)
         };
-        for line in &points.lines {
-            let Some(point) = line.point_at(position) else { continue };
-            cells.insert(row.clone(), &panel.series[line.series].legend, point_field(point));
-        }
-        for bound in &points.bounds {
-            if let Some(y) = bound.y_at(position) {
-                cells.insert(row.clone(), &bound.name, value(number_text(y)));
-            }
-        }
+        insert_point(&mut cells, panel, row, &[label], &panel.series[row.series].legend);
     }
-    let label_headings = vec![x_heading(panel)];
-    PanelCells { heading: y_heading(panel), label_headings, cells }
+    cells
 }
 
 /// True if several series have their own annotated categories, so that at least half of the cells
 /// of a table with a column for each would be empty.
-fn is_sparse(panel: &Panel, points: &Points) -> bool {
-    let has_notes = panel.x_notes.iter().any(|notes| !notes.is_empty());
-    has_notes && 2 * points.all().count() <= points.lines.len() * panel.x_axis.values.len()
+fn is_sparse(panel: &Panel) -> bool {
+    panel.points().is_some()
+        && panel.x_notes.iter().any(|notes| !notes.is_empty())
+        && 2 * panel.rows.len() <= panel.lines().len() * panel.x_axis.values.len()
 }
 
 /// A group of rows for each series, and columns only for the measurement and the bounds.
-fn grouped_by_series(panel: &Panel, points: &Points) -> PanelCells {
+fn grouped_by_series(panel: &Panel) -> PanelCells {
     let mut cells = Pivot::default();
-    for line in &points.lines {
-        let series = &panel.series[line.series];
+    for row in &panel.rows {
+        let series = &panel.series[row.series];
         let column = if series.is_simulated() { "simulated" } else { "measured" };
-        for point in &line.points {
-            let row = vec![series.legend.clone(), row_label(panel, point.position)];
-            cells.insert(row.clone(), column, point_field(point));
-            for bound in &points.bounds {
-                if let Some(y) = bound.y_at(point.position) {
-                    cells.insert(row.clone(), &bound.name, value(number_text(y)));
-                }
-            }
-        }
+        let labels = [series.legend.clone(), row_label(panel, row.position)];
+        insert_point(&mut cells, panel, row, &labels, column);
     }
     let label_headings = vec![String::new(), x_heading(panel)];
     PanelCells { heading: y_heading(panel), label_headings, cells }
 }
 
-fn point_field(point: &Point) -> Field {
-    let mark = if point.is_hollow && !point.flaws().is_empty() { DAGGER } else { "" };
-    value(format!("{}{}{mark}", point.bounded().sign(), estimate_text(&point.y)))
-}
-
-fn load_curves(panel: &Panel, points: &Points) -> PanelCells {
-    let mut cells = Pivot::with_columns(panel.legend());
-    for (position, clients) in panel.x_axis.values.iter().enumerate() {
-        for line in &points.lines {
-            let Some(point) = line.point_at(position) else { continue };
-            let mark = if point.is_hollow { DAGGER } else { "" };
-            let text = format!("{} ({}){mark}", number_text(point.x), number_text(point.y.value()));
-            cells.insert(
-                vec![clients.text.clone()],
-                &panel.series[line.series].legend,
-                value(text),
-            );
+/// Inserts the cell of `row`, and those of the bounds at its position.
+fn insert_point(cells: &mut Pivot, panel: &Panel, row: &Row, labels: &[String], column: &str) {
+    let mark = if row.is_hollow() && !row.flaws().is_empty() { DAGGER } else { "" };
+    let text = format!("{}{}{mark}", row.bounded().sign(), estimate_text(&row.y));
+    cells.insert(labels.to_vec(), column, value(text));
+    for bound in panel.points().into_iter().flat_map(|points| &points.bounds) {
+        if let Some(y) = bound.y_at(row.position) {
+            cells.insert(labels.to_vec(), &bound.name, value(number_text(y)));
         }
     }
-    let heading = format!("throughput (ops/s), with {} in parentheses", panel.y_quantity().label());
-    PanelCells { heading, label_headings: vec![x_heading(panel)], cells }
+}
+
+fn load_curves(panel: &Panel) -> Pivot {
+    let mut cells = Pivot::with_columns(panel.legend());
+    let mut rows: Vec<&Row> = panel.rows.iter().collect();
+    rows.sort_by_key(|row| row.position);
+    for row in rows {
+        let mark = if row.is_hollow() { DAGGER } else { "" };
+        let text = format!("{} ({}){mark}", number_text(row.x), number_text(row.y.value()));
+        let clients = panel.x_value(row).text.clone();
+        cells.insert(vec![clients], &panel.series[row.series].legend, value(text));
+    }
+    cells
 }
 
 /// The parts in the unit of the y axis. The systems are columns, whether they are series or on x.
 fn stacks(figure: &Figure, panel: &Panel, bars: &StackedBars) -> PanelCells {
-    let mut greatest: f64 = 0.0;
-    for other in &figure.panels {
-        if let Plot::Stacked(bars) = &other.plot {
-            greatest = bars.stacks.iter().map(|stack| stack.total.value()).fold(greatest, f64::max);
-        }
-    }
+    let all_stacks = figure.panels.iter().flat_map(Panel::stacks);
+    let greatest = all_stacks.map(|stack| stack.total.y.value()).fold(0.0, f64::max);
     let larger_unit = LargerUnit::for_amount(bars.quantity.unit, greatest);
     let factor = larger_unit.map_or(1.0, |unit| unit.factor);
     let has_systems_on_x = panel.has_only_policies_on_x();
     let mut cells = Pivot::default();
-    for stack in &bars.stacks {
-        let position = row_label(panel, stack.position);
-        for (part, height) in bars.named_parts(stack) {
-            let field = value(estimate_text(&Estimate {
-                median: height.median / factor,
-                low: height.low.map(|low| low / factor),
-                high: height.high.map(|high| high / factor),
-                ..height
-            }));
-            if has_systems_on_x {
-                cells.insert(vec![part.to_owned()], &position, field);
-            } else {
-                let row = vec![position.clone(), part.to_owned()];
-                cells.insert(row, &panel.series[stack.series].legend, field);
-            }
+    for row in &panel.rows {
+        let position = row_label(panel, row.position);
+        let part = if let Place::Part(index) = row.place { &bars.parts[index] } else { "total" };
+        let field = value(estimate_text(&Estimate {
+            median: row.y.median / factor,
+            low: row.y.low.map(|low| low / factor),
+            high: row.y.high.map(|high| high / factor),
+            ..row.y
+        }));
+        if has_systems_on_x {
+            cells.insert(vec![part.to_owned()], &position, field);
+        } else {
+            cells.insert(vec![position, part.to_owned()], &panel.series[row.series].legend, field);
         }
     }
     let name = panel.style.y.label.as_ref().unwrap_or(&bars.quantity.name);
@@ -263,66 +254,50 @@ fn stacks(figure: &Figure, panel: &Panel, bars: &StackedBars) -> PanelCells {
     PanelCells { heading: panel.style.shown(&heading), label_headings, cells }
 }
 
-fn timelines(panel: &Panel, timelines: &[Timeline]) -> PanelCells {
+fn timelines(panel: &Panel) -> Pivot {
     let mut cells = Pivot::default();
-    for timeline in timelines {
-        let column = &panel.series[timeline.series].legend;
-        for point in &timeline.points {
-            let row = vec![number_text(point.from_seconds)];
-            cells.insert(row, column, value(estimate_text(&point.y)));
-        }
+    for row in &panel.rows {
+        let column = &panel.series[row.series].legend;
+        cells.insert(vec![number_text(row.x)], column, value(estimate_text(&row.y)));
     }
-    let label_headings = vec![panel.style.shown(wording::TIME)];
-    PanelCells { heading: y_heading(panel), label_headings, cells }
+    cells
 }
 
-fn quantiles(panel: &Panel, distributions: &[Distribution]) -> PanelCells {
+fn quantiles(panel: &Panel) -> Pivot {
     let mut cells = Pivot::default();
-    for (share, name) in [(0.5, "p50"), (0.9, "p90"), (0.99, "p99"), (1.0, "maximum")] {
-        for distribution in distributions {
-            let text = number_text(distribution.quantile(share));
-            let column = &panel.series[distribution.series].legend;
-            cells.insert(vec![name.to_owned()], column, value(text));
+    for row in &panel.summaries {
+        if let Place::Quantile(name) = row.place {
+            let column = &panel.series[row.series].legend;
+            cells.insert(vec![name.to_owned()], column, value(number_text(row.y.value())));
         }
     }
-    let label_headings = vec!["percentile".to_owned()];
-    // The label of the y axis is that of the shares, and not of the quantiles.
-    let heading = with_unit(&panel.metric.what(), panel.metric.unit_kind());
-    PanelCells { heading, label_headings, cells }
+    cells
 }
 
-fn surface(figure: &Figure, panel: &Panel, surface: &Surface) -> PanelCells {
-    let y_axis = panel.surface_y_axis();
-    let columns = panel.x_axis.values.iter().zip(&surface.xs);
-    let columns: Vec<String> =
-        columns.map(|(on_axis, x)| legend_name(&on_axis.text, x.is_simulated)).collect();
-    let mut cells = Pivot::with_columns(&columns);
-    let mut by_row: Vec<_> = surface.cells.iter().collect();
-    by_row.sort_by_key(|cell| cell.y);
-    for cell in by_row {
-        let row = vec![y_axis.values[cell.y].text.clone()];
-        cells.insert(row, &columns[cell.x], value(estimate_text(&cell.ratio)));
-    }
-    let heading = panel.style.shown(&wording::MapLegend::new(figure, panel, surface).ratio);
-    PanelCells { heading, label_headings: vec![y_axis.label.clone()], cells }
-}
-
-/// One of several maps. Their cells have no room for intervals, and are marked as in the drawing.
-fn map(figure: &Figure, panel: &Panel, surface: &Surface) -> PanelCells {
-    let y_axis = panel.surface_y_axis();
-    let columns: Vec<String> = (0..surface.xs.len()).map(|x| panel.x_axis.tick(x)).collect();
-    let mut cells = Pivot::with_columns(&columns);
-    let mut by_row: Vec<_> = surface.cells.iter().collect();
-    by_row.sort_by_key(|cell| cell.y);
-    for cell in by_row {
-        let interval = cell.ratio.low.zip(cell.ratio.high);
-        let mut text = ratio_number(cell.ratio.value());
-        if interval.is_some_and(|(low, high)| (low..=high).contains(&1.0)) {
-            text = format!("({text})");
+/// The cells of one of several maps have no room for intervals, and are marked as in the drawing.
+fn ratios(figure: &Figure, panel: &Panel, surface: &Surface) -> Pivot {
+    let is_one_of_several = figure.has_several_metrics();
+    let column = |position: usize| {
+        if is_one_of_several {
+            return panel.x_axis.tick(position);
         }
-        cells.insert(vec![y_axis.values[cell.y].text.clone()], &columns[cell.x], value(text));
+        legend_name(&panel.x_axis.values[position].text, surface.xs[position].is_simulated)
+    };
+    let mut cells = Pivot::with_columns((0..surface.xs.len()).map(column));
+    let mut rows: Vec<&Row> = panel.rows.iter().collect();
+    rows.sort_by_key(|row| row.y_position());
+    for row in rows {
+        let text = if !is_one_of_several {
+            estimate_text(&row.y)
+        } else if row.ratio.is_some_and(|ratio| ratio.may_be_one()) {
+            format!("({})", ratio_number(row.y.value()))
+        } else {
+            ratio_number(row.y.value())
+        };
+        let label = panel.surface_y_axis().values[row.y_position()].text.clone();
+        cells.insert(vec![label], &column(row.position), value(text));
     }
-    PanelCells { heading: maps_heading(figure), label_headings: vec![y_axis.label.clone()], cells }
+    cells
 }
 
 /// What the cells of all maps are, in the names of the first.

@@ -2,16 +2,16 @@
 
 use super::sentence::Sentence;
 use super::template::Template;
-use crate::analysis::caveat::{Caveat, Weakness};
+use crate::analysis::caveat::Caveat;
 use crate::analysis::comparison::Comparison;
+use crate::analysis::dataset::Dataset;
+use crate::comparisons::Weakness;
 
 /// The sentence for a `caveat` of `comparison`.
-pub fn sentence(comparison: &Comparison<'_>, caveat: Caveat) -> Sentence {
+pub fn sentence(dataset: &Dataset<'_>, comparison: &Comparison, caveat: Caveat) -> Sentence {
     let template = match caveat {
         Caveat::Weaker(found) => {
-            let dataset = comparison.dataset;
-            let subject = dataset.system_name(comparison.subject);
-            return weakness(found, &subject, &dataset.reference_name(comparison.reference));
+            return weakness(found, &comparison.subject, &comparison.reference);
         }
         Caveat::Behind if comparison.worst().ratio.value() == 0.0 => {
             "At {worst_at}, {of} is unavailable."
@@ -19,7 +19,7 @@ pub fn sentence(comparison: &Comparison<'_>, caveat: Caveat) -> Sentence {
         Caveat::Behind => "At {worst_at}, {of} has {worst}x the {what} of {over}.",
         Caveat::NotAhead => "It has no significant advantage at {others_at}.",
     };
-    Template::parse(template).fill(comparison)
+    Template::parse(template).fill(dataset, comparison)
 }
 
 pub fn weakness(weakness: Weakness, subject: &str, reference: &str) -> Sentence {

@@ -2,11 +2,12 @@
 
 use super::phrases;
 use super::sentence::Sentence;
-use crate::analysis::contrast::{Contrast, Contrasts, Load, OfferedLoad, Quantity, Ratio, Summary};
+use crate::analysis::comparison::{Comparison, Outcome};
+use crate::analysis::contrast::{Contrasts, Load, OfferedLoad, Quantity, Summary};
 use crate::analysis::dataset::{Condition, Dataset, Observation};
 use crate::format::{Bounded, listed};
 use crate::names::condition_text;
-use crate::trials::Trial;
+use crate::points::Point;
 use distkv_experiment::Parameters;
 use std::collections::BTreeSet;
 
@@ -42,16 +43,16 @@ fn common_range(contrasts: &Contrasts, dataset: &Dataset<'_>) -> Option<Sentence
     let is_shared = systems.iter().all(|contrast| contrast.reference == systems[0].reference);
     let reference = if is_shared { systems[0].reference.as_str() } else { "the baselines" };
     if contrasts.are_noise() {
-        return Some(noise(&what, &subjects, reference, contrasts.margin()));
+        return Some(noise(&what, &subjects, reference, contrasts.outcomes()));
     }
-    let (noisy, clear): (Vec<&Ratio>, Vec<&Ratio>) =
-        contrasts.ratios().partition(|ratio| ratio.is_noise());
-    let has_bound = |bounded| clear.iter().any(|ratio| ratio.bounded == bounded);
+    let (noisy, clear): (Vec<&Outcome>, Vec<&Outcome>) =
+        contrasts.outcomes().partition(|outcome| outcome.ratio.is_noise());
+    let has_bound = |bounded| clear.iter().any(|outcome| outcome.ratio.bounded == bounded);
     let bounded = match (has_bound(Bounded::AtLeast), has_bound(Bounded::AtMost)) {
         (true, true) => return None,
         (is_lower, is_upper) => Bounded::new(is_lower, is_upper),
     };
-    let range = phrases::factors(clear.iter().map(|ratio| ratio.value()), bounded, "x");
+    let range = phrases::factors(clear.iter().map(|outcome| outcome.ratio.value()), bounded, "x");
     let exceptions = match noisy.len() {
         0 => String::new(),
         1 => ", apart from one point within the noise".to_owned(),
@@ -60,18 +61,23 @@ fn common_range(contrasts: &Contrasts, dataset: &Dataset<'_>) -> Option<Sentence
     Some(Sentence::new(format!("{subjects} {have} {range} the {what} of {reference}{exceptions}")))
 }
 
-fn noise(what: &str, subject: &str, reference: &str, margin: f64) -> Sentence {
+fn noise<'a>(
+    what: &str,
+    subject: &str,
+    reference: &str,
+    outcomes: impl IntoIterator<Item = &'a Outcome>,
+) -> Sentence {
     Sentence::new(format!(
         "The difference in {what} between {subject} and {reference} is within the noise ({})",
-        margin_text(margin)
+        margin_text(outcomes)
     ))
 }
 
 /// What to do about wide intervals; None if there are none.
 pub fn advice(contrasts: &Contrasts) -> Option<Sentence> {
-    let is_noise = |contrast: &Contrast| matches!(contrast.summary(), Summary::Noise);
+    let is_noise = |contrast: &Comparison| matches!(Summary::new(contrast), Summary::Noise);
     if contrasts.has_wide_interval() {
-        let margin = margin_text(contrasts.margin());
+        let margin = margin_text(contrasts.outcomes());
         Some(Sentence::new(format!("Some intervals are wide ({margin}). {MORE_TRIALS} them")))
     } else if contrasts.systems.iter().any(is_noise) {
         Some(Sentence::new(format!("{MORE_TRIALS} the intervals")))
@@ -108,14 +114,15 @@ pub fn overload(loads: &[OfferedLoad], dataset: &Dataset<'_>) -> Option<Sentence
     if parts.is_empty() { None } else { Some(Sentence::new(parts.join(". "))) }
 }
 
-pub fn sentence(contrast: &Contrast, quantity: Quantity, dataset: &Dataset<'_>) -> Sentence {
-    let Contrast { subject, reference, .. } = contrast;
+pub fn sentence(contrast: &Comparison, quantity: Quantity, dataset: &Dataset<'_>) -> Sentence {
+    let Comparison { subject, reference, .. } = contrast;
     let what = quantity_text(quantity, dataset);
-    let has =
-        |ratios: &[&Ratio]| format!("{subject} has {} the {what} of {reference}", factors(ratios));
-    let place = |ratio: &Ratio| scenario(contrast, ratio, dataset);
-    let (text, noisy) = match contrast.summary() {
-        Summary::Noise => return noise(&what, subject, reference, contrast.margin()),
+    let has = |outcomes: &[&Outcome]| {
+        format!("{subject} has {} the {what} of {reference}", factors(outcomes))
+    };
+    let place = |outcome: &Outcome| scenario(contrast, outcome, dataset);
+    let (text, noisy) = match Summary::new(contrast) {
+        Summary::Noise => return noise(&what, subject, reference, &contrast.outcomes),
         Summary::Range { clear, noisy } => {
             let mut text = has(&clear);
             if let [only] = clear[..] {
@@ -124,7 +131,8 @@ pub fn sentence(contrast: &Contrast, quantity: Quantity, dataset: &Dataset<'_>) 
             (text, noisy)
         }
         Summary::Extremes { highest, lowest, noisy } => {
-            let least = if lowest.value() > 0.0 { factors(&[lowest]) } else { "none".to_owned() };
+            let least =
+                if lowest.ratio.value() > 0.0 { factors(&[lowest]) } else { "none".to_owned() };
             (format!("{}{}, and {least}{}", has(&[highest]), place(highest), place(lowest)), noisy)
         }
     };
@@ -139,7 +147,7 @@ pub fn sentence(contrast: &Contrast, quantity: Quantity, dataset: &Dataset<'_>) 
 /// `only_system` is given if all series are that system, such as under several routes.
 pub fn value_range(dataset: &Dataset<'_>, only_system: Option<&str>) -> Sentence {
     let mut sorted: Vec<&Observation<'_>> = dataset.observations.iter().collect();
-    sorted.sort_by(|left, right| left.value.value().total_cmp(&right.value.value()));
+    sorted.sort_by(|left, right| left.value().total_cmp(&right.value()));
     let what = phrases::measure(dataset);
     let Some((least, greatest)) = sorted.first().zip(sorted.last()) else {
         return Sentence::new(format!("No {what} was measured"));
@@ -151,7 +159,7 @@ pub fn value_range(dataset: &Dataset<'_>, only_system: Option<&str>) -> Sentence
     };
     if only_system.is_none()
         && (2..=SENTENCES_MAX).contains(&dataset.systems.len())
-        && sorted.iter().all(|observation| observation.is_lower_bound)
+        && sorted.iter().all(|observation| observation.is_lower_bound())
     {
         return lower_bounds(dataset, &what, &sorted);
     }
@@ -179,7 +187,7 @@ fn lower_bounds(dataset: &Dataset<'_>, what: &str, sorted: &[&Observation<'_>]) 
         let mut ends: Vec<String> = [own.clone().next(), own.clone().next_back()]
             .into_iter()
             .flatten()
-            .map(|observation| phrases::value(dataset, observation.value.value()))
+            .map(|observation| phrases::value(dataset, observation.value()))
             .collect();
         ends.dedup();
         if !ends.is_empty() {
@@ -193,13 +201,13 @@ fn lower_bounds(dataset: &Dataset<'_>, what: &str, sorted: &[&Observation<'_>]) 
     ))
 }
 
-/// Names the routes that all `trials` share, unless they are the default ones.
-pub fn common_routes(trials: &[&Trial]) -> Option<String> {
+/// Names the routes that all `points` share, unless they are the default ones.
+pub fn common_routes(points: &[&Point<'_>]) -> Option<String> {
     let defaults = Parameters::default().by_name();
     let mut routes = Vec::new();
     for key in ["write_to", "read_from"] {
-        let route = trials.first()?.value(key);
-        if defaults.get(key) != Some(route) && trials.iter().all(|trial| trial.value(key) == route)
+        let route = points.first()?.value(key);
+        if defaults.get(key) != Some(route) && points.iter().all(|point| point.value(key) == route)
         {
             routes.push(condition_text(key, route));
         }
@@ -236,24 +244,26 @@ fn quantity_text(quantity: Quantity, dataset: &Dataset<'_>) -> String {
     }
 }
 
-/// The range of `ratios`, which all have the same bound.
-fn factors(ratios: &[&Ratio]) -> String {
-    let bounded = ratios.first().map_or(Bounded::Exact, |ratio| ratio.bounded);
-    phrases::factors(ratios.iter().map(|ratio| ratio.value()), bounded, "x")
+/// The range of the ratios of `outcomes`, which all have the same bound.
+fn factors(outcomes: &[&Outcome]) -> String {
+    let bounded = outcomes.first().map_or(Bounded::Exact, |outcome| outcome.ratio.bounded);
+    phrases::factors(outcomes.iter().map(|outcome| outcome.ratio.value()), bounded, "x")
 }
 
-/// The conditions of `ratio`, without those that several ratios of `contrast` all share.
-fn scenario(contrast: &Contrast, ratio: &Ratio, dataset: &Dataset<'_>) -> String {
-    let mut conditions: Vec<Condition> = ratio.conditions.clone();
-    if contrast.ratios.len() > 1 {
+/// The conditions of `outcome`, without those that several outcomes of `contrast` all share.
+fn scenario(contrast: &Comparison, outcome: &Outcome, dataset: &Dataset<'_>) -> String {
+    let mut conditions: Vec<Condition> = outcome.conditions.clone();
+    if contrast.outcomes.len() > 1 {
         conditions.retain(|condition| {
-            contrast.ratios.iter().any(|other| !other.conditions.contains(condition))
+            contrast.outcomes.iter().any(|other| !other.conditions.contains(condition))
         });
     }
     phrases::circumstances(dataset, &conditions)
 }
 
-fn margin_text(share: f64) -> String {
+/// How far the widest interval of the `outcomes` extends above its ratio.
+fn margin_text<'a>(outcomes: impl IntoIterator<Item = &'a Outcome>) -> String {
+    let share = outcomes.into_iter().map(|outcome| outcome.ratio.margin()).fold(0.0, f64::max);
     if share > 1.0 {
         return "over \u{b1}100 %".to_owned();
     }

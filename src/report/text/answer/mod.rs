@@ -28,7 +28,7 @@ use crate::analysis::figure::FigureAnalysis;
 use crate::figures::{Figure, ids};
 use crate::format::listed;
 use crate::format::table::Table;
-use crate::trials::Trial;
+use crate::points::Point;
 use decision::Decision;
 use distkv_experiment::Experiment;
 use sentence::Sentence;
@@ -40,7 +40,7 @@ pub struct Evidence<'a> {
     pub experiment: &'a Experiment,
     /// The first is the main one, and has a dataset.
     pub figures: &'a [&'a FigureAnalysis<'a>],
-    pub trials: &'a [&'a Trial],
+    pub points: &'a [&'a Point<'a>],
     pub contrasts: &'a Contrasts,
     /// The table of a sweep, which replaces that of the main figure.
     pub sweep_table: Option<&'a ConfigurationTable>,
@@ -82,7 +82,7 @@ struct Draft {
 }
 
 pub fn answer(evidence: Evidence<'_>) -> AnswerText {
-    let Evidence { experiment, figures, trials, .. } = evidence;
+    let Evidence { experiment, figures, points, .. } = evidence;
     let main = figures[0].figure;
     let mut blocks = if plots_main_metric(experiment, main) {
         Blocks::resolve(experiment, figures)
@@ -94,7 +94,7 @@ pub fn answer(evidence: Evidence<'_>) -> AnswerText {
     if experiment.has_overridden_parameters() {
         blocks = Blocks::default();
     }
-    let own = special_answer(figures, trials, &blocks)
+    let own = special_answer(figures, points, &blocks)
         .or_else(|| written_answer(evidence, &blocks))
         .or_else(|| stages_answer(evidence));
     let Draft { mut sentences, caveat, table, terminal_table, mut notes } = match own {
@@ -105,7 +105,7 @@ pub fn answer(evidence: Evidence<'_>) -> AnswerText {
         None => generic_answer(evidence, &blocks),
     };
     sentences.extend(blocks.findings());
-    notes.extend(reliability::shared_cores(main, trials, evidence.sweep_table.is_some()));
+    notes.extend(reliability::shared_cores(main, points, evidence.sweep_table.is_some()));
     notes.extend(reliability::lower_bounds(main));
     notes.extend(unknown_system(figures, &blocks));
     notes.extend(experiment.remark.clone());
@@ -131,12 +131,12 @@ fn plots_main_metric(experiment: &Experiment, figure: &Figure) -> bool {
 /// other.
 fn special_answer(
     figures: &[&FigureAnalysis<'_>],
-    trials: &[&Trial],
+    points: &[&Point<'_>],
     blocks: &Blocks<'_>,
 ) -> Option<Draft> {
     let figures: Vec<&Figure> = figures.iter().map(|analysis| analysis.figure).collect();
     let draft = break_even::answer(figures[0])
-        .or_else(|| published::thesis(&figures, trials))
+        .or_else(|| published::thesis(&figures, points))
         .or_else(|| published::flexraft(&figures))
         .or_else(|| agreement::answer(&figures))?;
     Some(Draft { caveat: blocks.caveat().map(Written::sentence), ..draft })
@@ -144,9 +144,8 @@ fn special_answer(
 
 /// The answer that the experiment file has written; None if none of its blocks applies.
 fn written_answer(evidence: Evidence<'_>, blocks: &Blocks<'_>) -> Option<Draft> {
-    let Decision { block, statement, caveat } =
-        Decision::new(evidence.experiment, blocks, evidence.trials)?;
-    let id = block.comparison.as_ref().map(|comparison| &comparison.dataset.figure.id);
+    let Decision { block, statement, caveat } = Decision::new(blocks)?;
+    let id = block.comparison.as_ref().map(|(dataset, _)| &dataset.figure.id);
     let named = evidence.figures.iter().find(|analysis| Some(&analysis.figure.id) == id);
     let shown = named.unwrap_or(&evidence.figures[0]);
     let (table, notes) = table::build(shown.written_datasets(), Some(block.wording));
@@ -192,7 +191,7 @@ fn generic_answer(evidence: Evidence<'_>, blocks: &Blocks<'_>) -> Draft {
         }
         None => (draft.table, draft.notes) = table::build(&main.datasets, None),
     }
-    draft.notes.extend(generic::common_routes(evidence.trials));
+    draft.notes.extend(generic::common_routes(evidence.points));
     draft.notes.extend(reliability::provenance(main.figure));
     draft
 }

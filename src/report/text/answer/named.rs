@@ -4,6 +4,7 @@ use super::phrases;
 use super::template::Template;
 use super::written::Blocks;
 use crate::analysis::comparison::Comparison;
+use crate::analysis::dataset::Dataset;
 use crate::text::results::{NamedResult, UNMEASURED};
 use distkv_experiment::quantity::Unit;
 use std::collections::BTreeMap;
@@ -26,7 +27,7 @@ const RESULTS: [(&str, &str); 10] = [
 
 /// Of several blocks with one name, the first that the run has measured counts.
 pub fn results(blocks: &Blocks<'_>) -> Vec<NamedResult> {
-    let mut comparisons: BTreeMap<&str, Option<&Comparison<'_>>> = BTreeMap::new();
+    let mut comparisons: BTreeMap<&str, Option<&(&Dataset<'_>, Comparison)>> = BTreeMap::new();
     for block in blocks.all() {
         if let Some(name) = &block.wording.name {
             let known = comparisons.entry(name).or_default();
@@ -36,16 +37,18 @@ pub fn results(blocks: &Blocks<'_>) -> Vec<NamedResult> {
     let mut results = Vec::new();
     for (name, comparison) in comparisons {
         for (suffix, template) in RESULTS {
-            let text =
-                comparison.map_or_else(|| UNMEASURED.to_owned(), |found| fill(template, found));
+            let text = comparison.map_or_else(
+                || UNMEASURED.to_owned(),
+                |(dataset, found)| fill(template, dataset, found),
+            );
             results.push(NamedResult::new(format!("{name}{suffix}"), text));
         }
     }
     results
 }
 
-fn fill(template: &str, comparison: &Comparison<'_>) -> String {
-    let text = Template::parse(template).fill(comparison).to_string();
+fn fill(template: &str, dataset: &Dataset<'_>, comparison: &Comparison) -> String {
+    let text = Template::parse(template).fill(dataset, comparison).to_string();
     if template == WHOLE_RANGE
         && let Some((lowest, highest)) = text.split_once(" to ")
         && lowest == highest
@@ -53,6 +56,6 @@ fn fill(template: &str, comparison: &Comparison<'_>) -> String {
         return lowest.to_owned();
     }
     // In a sentence, the author of the file writes the sign of such a value.
-    let is_factor = matches!(phrases::unit(comparison.dataset), Unit::Times | Unit::PerByte);
+    let is_factor = matches!(phrases::unit(dataset), Unit::Times | Unit::PerByte);
     if is_factor && template.ends_with("value}") { text + "x" } else { text }
 }

@@ -59,8 +59,8 @@ pub fn value(dataset: &Dataset<'_>, value: f64) -> String {
 
 /// The value of an observation with its unit, and with its sign if it is a lower bound.
 pub fn observed_value(dataset: &Dataset<'_>, observation: &Observation<'_>) -> String {
-    let bounded = Bounded::new(observation.is_lower_bound, false);
-    format!("{}{}", bounded.sign(), value(dataset, observation.value.value()))
+    let bounded = Bounded::new(observation.is_lower_bound(), false);
+    format!("{}{}", bounded.sign(), value(dataset, observation.value()))
 }
 
 /// A scenario as it follows the word "at": `1 % packet loss and 16 KiB`.

@@ -8,14 +8,14 @@ use crate::analysis::published::thesis::{Finding, Reproduced, Reproduction, Test
 use crate::figures::Figure;
 use crate::format::Bounded;
 use crate::format::table::{Field, Table};
-use crate::trials::Trial;
+use crate::points::Point;
 
 /// Up to this error, our ratios agree with those of the FlexRaft paper.
 const AGREEING_PERCENT_MAX: f64 = 10.0;
 
 /// Which findings of the thesis we reproduce; None unless these are the figures of its experiment.
-pub fn thesis(figures: &[&Figure], trials: &[&Trial]) -> Option<Draft> {
-    let Reproduction { tested, over_bound } = Reproduction::new(figures, trials)?;
+pub fn thesis(figures: &[&Figure], points: &[&Point<'_>]) -> Option<Draft> {
+    let Reproduction { tested, over_bound } = Reproduction::new(figures, points)?;
     if tested.is_empty() {
         return None;
     }

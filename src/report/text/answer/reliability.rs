@@ -3,7 +3,8 @@
 use super::sentence::Sentence;
 use crate::figures::{Figure, Plot};
 use crate::format::trials_text;
-use crate::trials::{Note, Trial, peak_metric};
+use crate::points::Point;
+use crate::trials::{Note, peak_metric};
 
 /// A part of the harness that can cut a peak short.
 struct PeakLimit {
@@ -72,7 +73,7 @@ pub fn lower_bounds(figure: &Figure) -> Option<String> {
 
 /// Says if the cores of a shared machine have limited the peaks of `figure`. Only a sweep has the
 /// options that the advice names.
-pub fn shared_cores(figure: &Figure, trials: &[&Trial], is_sweep: bool) -> Option<String> {
+pub fn shared_cores(figure: &Figure, points: &[&Point<'_>], is_sweep: bool) -> Option<String> {
     if !has_peaks(figure) || !figure.origin().notes.contains_key(&Note::PEAK_OF_CORES) {
         return None;
     }
@@ -80,7 +81,8 @@ pub fn shared_cores(figure: &Figure, trials: &[&Trial], is_sweep: bool) -> Optio
     let is_common = figure.all_points().next().is_some()
         && figure.all_points().all(|point| point.has(Note::PEAK_OF_CORES));
     let which = if is_common { "These" } else { "Some" };
-    let mut limited = trials.iter().filter_map(|trial| trial.at_peak());
+    let trials = points.iter().flat_map(|point| &point.trials);
+    let mut limited = trials.filter_map(|trial| trial.at_peak());
     let trial = limited.find(|trial| trial.has_remark(Note::PEAK_OF_CORES))?;
     let cores = match trial.result().provenance.cores {
         count if count == 0 || trial.is_simulated() => "one machine".to_owned(),
@@ -107,5 +109,5 @@ fn is_simulated(figure: &Figure) -> bool {
 
 /// One trial of a distribution still has many samples.
 fn has_single_trials(figure: &Figure) -> bool {
-    figure.origin().trials_max == 1 && !matches!(figure.first_panel().plot, Plot::Distributions(_))
+    figure.origin().trials_max == 1 && !matches!(figure.first_panel().plot, Plot::Distributions)
 }

@@ -10,7 +10,7 @@ pub fn sentences(figure: &Figure) -> Vec<Sentence> {
     let mut first_part: Option<(&str, f64)> = None;
     for panel in &figure.panels {
         let Plot::Stacked(bars) = &panel.plot else { return Vec::new() };
-        for stack in &bars.stacks {
+        for stack in panel.stacks() {
             let most = first_part.map_or(0.0, |(_, most)| most);
             first_part = Some((&bars.parts[0], percent(stack, 0).max(most)));
         }
@@ -31,10 +31,10 @@ pub fn sentences(figure: &Figure) -> Vec<Sentence> {
 fn largest_parts(panel: &Panel, bars: &StackedBars) -> String {
     let mut clauses = Vec::new();
     for (part, name) in bars.parts.iter().enumerate() {
-        let is_largest = |stack: &&Stack| {
+        let is_largest = |&stack: &Stack<'_>| {
             (0..bars.parts.len()).all(|other| percent(stack, other) <= percent(stack, part))
         };
-        let stacks = bars.stacks.iter().filter(is_largest);
+        let stacks = panel.stacks().into_iter().filter(is_largest);
         let shares: Vec<String> = stacks.map(|stack| share(panel, bars, stack, part)).collect();
         if !shares.is_empty() {
             clauses.push(format!("{name}, with {}", listed(&shares)));
@@ -44,21 +44,21 @@ fn largest_parts(panel: &Panel, bars: &StackedBars) -> String {
 }
 
 /// Such as "60 % of 2.5 ms for EC 3+2".
-fn share(panel: &Panel, bars: &StackedBars, stack: &Stack, part: usize) -> String {
-    let position = &panel.x_axis.values[stack.position].text;
+fn share(panel: &Panel, bars: &StackedBars, stack: Stack<'_>, part: usize) -> String {
+    let position = &panel.x_value(stack.total).text;
     let bar = match panel.series.as_slice() {
         [_] => position.clone(),
-        several => format!("{}, {position}", several[stack.series].legend),
+        several => format!("{}, {position}", several[stack.total.series].legend),
     };
-    let total = amount_text(stack.total.value(), bars.quantity.unit);
+    let total = amount_text(stack.total.y.value(), bars.quantity.unit);
     format!("{:.0} % of {total} for {bar}", percent(stack, part))
 }
 
 /// The share of one part in the height of its bar.
-fn percent(stack: &Stack, part: usize) -> f64 {
-    let height: f64 = stack.parts.iter().flatten().map(|part| part.value()).sum();
-    match stack.parts[part] {
-        Some(part) if height > 0.0 => 100.0 * part.value() / height,
+fn percent(stack: Stack<'_>, part: usize) -> f64 {
+    let height: f64 = stack.parts.iter().map(|part| part.y.value()).sum();
+    match stack.part(part) {
+        Some(part) if height > 0.0 => 100.0 * part / height,
         Some(_) | None => 0.0,
     }
 }

@@ -2,10 +2,10 @@
 
 use super::phrases;
 use super::written::wanted_values;
-use crate::analysis::comparison::Comparison;
+use crate::analysis::comparison::Outcome;
 use crate::analysis::dataset::{Condition, Dataset, Measure, Observation};
 use crate::format::table::{Field, Pivot, TERMINAL_WIDTH, Table};
-use crate::format::{Bounded, LargerUnit, capitalised, number_text, ratio_number, with_unit};
+use crate::format::{LargerUnit, capitalised, number_text, ratio_number, with_unit};
 use crate::names::{event_name, legend_name};
 use crate::trials::{Note, ParameterList};
 use distkv_experiment::Wording;
@@ -95,12 +95,12 @@ impl Builder {
             return;
         }
         let column = format!("relative to {}", short_baseline_name(dataset));
-        for system in 0..dataset.systems.len() {
-            let Some(comparison) = Comparison::with_baseline(dataset, system) else { continue };
-            let point = comparison.best();
-            let bounded = Bounded::new(point.observation.is_lower_bound, point.is_upper_bound);
-            let field = ratio_field(point.ratio.value()).bounded(bounded);
-            self.insert(dataset.system_name(system), &column, field);
+        for observation in &dataset.observations {
+            let Some(Outcome { ratio, .. }) = Outcome::new(dataset, observation, None) else {
+                continue;
+            };
+            let field = ratio_field(ratio.value()).bounded(ratio.bounded);
+            self.insert(dataset.system_name(observation.system), &column, field);
         }
     }
 
@@ -130,13 +130,14 @@ impl Builder {
         observation: &Observation<'_>,
         factor: f64,
     ) -> Field {
-        for flaw in &observation.flaws {
+        let flaws = observation.row.flaws();
+        for flaw in &flaws {
             if !self.flaws.contains(flaw) {
                 self.flaws.push(*flaw);
             }
         }
         let is_ratio = dataset.measure == Measure::Ratio;
-        let value = observation.value.value() / factor;
+        let value = observation.value() / factor;
         let number = if is_ratio {
             ratio_number(value)
         } else if value.fract() == 0.0 {
@@ -144,10 +145,8 @@ impl Builder {
         } else {
             number_text(value)
         };
-        let mark = if observation.flaws.is_empty() { "" } else { FLAW_MARK };
-        let bounded =
-            Bounded::new(observation.is_lower_bound, is_ratio && observation.has_bounded_baseline);
-        Field::Named(value.into(), format!("{mark}{}{number}", bounded.sign()))
+        let mark = if flaws.is_empty() { "" } else { FLAW_MARK };
+        Field::Named(value.into(), format!("{mark}{}{number}", observation.row.bounded().sign()))
     }
 
     /// Of several values whose rows and columns read the same, the first one stays.
@@ -185,7 +184,7 @@ impl Heading {
             return Self { text, factor: 1.0 };
         }
         let unit = phrases::unit(dataset);
-        let values = dataset.observations.iter().map(|observation| observation.value.value());
+        let values = dataset.observations.iter().map(|observation| observation.value());
         match LargerUnit::for_amount(unit, values.fold(0.0, f64::max)) {
             Some(larger) => {
                 Self { text: format!("{what} ({})", larger.symbol), factor: larger.factor }

@@ -2,8 +2,9 @@
 
 use super::phrases;
 use super::sentence::Sentence;
-use crate::analysis::comparison::{ComparedPoint, Comparison, Standing};
-use crate::analysis::dataset::Condition;
+use crate::analysis::comparison::{Comparison, Outcome};
+use crate::analysis::dataset::{Condition, Dataset};
+use crate::comparisons::Standing;
 use crate::format::Bounded;
 
 /// More points than these are counted instead of listed.
@@ -66,7 +67,7 @@ impl Template {
         self.parts.iter().any(is_weak)
     }
 
-    pub fn fill(&self, comparison: &Comparison<'_>) -> Sentence {
+    pub fn fill(&self, dataset: &Dataset<'_>, comparison: &Comparison) -> Sentence {
         let mut body = String::new();
         for (index, part) in self.parts.iter().enumerate() {
             match part {
@@ -75,7 +76,7 @@ impl Template {
                     // The sign of a factor belongs to both ends of a range: "2.5x to 2.9x".
                     let is_factor = self.parts.get(index + 1).is_some_and(Part::starts_with_x);
                     let sign = if is_factor { "x" } else { "" };
-                    let text = placeholder.text(comparison, sign);
+                    let text = placeholder.text(dataset, comparison, sign);
                     body.push_str(text.strip_suffix(sign).unwrap_or(&text));
                 }
             }
@@ -86,7 +87,7 @@ impl Template {
 
     /// The lowest and the highest ratio are quoted whatever their intervals are. Returns a clause
     /// that names those which do not differ significantly from 1, or an empty string.
-    fn noise_clause(&self, comparison: &Comparison<'_>) -> String {
+    fn noise_clause(&self, comparison: &Comparison) -> String {
         let mut ratios = Vec::new();
         for part in &self.parts {
             let point = if matches!(part, Part::Placeholder(Placeholder::Lowest)) {
@@ -96,7 +97,7 @@ impl Template {
             } else {
                 continue;
             };
-            if point.standing == Standing::Uncertain {
+            if point.standing() == Standing::Uncertain {
                 ratios.push(ratio_range(&[point], "x"));
             }
         }
@@ -139,72 +140,60 @@ impl Placeholder {
     }
 
     /// `sign` follows each factor.
-    fn text(self, comparison: &Comparison<'_>, sign: &str) -> String {
-        let dataset = comparison.dataset;
+    fn text(self, dataset: &Dataset<'_>, comparison: &Comparison, sign: &str) -> String {
+        // A side of the best point is a lower bound if it makes the ratio this `bound`.
+        let value = |value: f64, bound: Bounded| {
+            let bounded = Bounded::new(comparison.best().ratio.bounded == bound, false);
+            format!("{}{}", bounded.sign(), phrases::value(dataset, value))
+        };
         match self {
-            Self::Of => dataset.system_name(comparison.subject),
-            Self::Over => dataset.reference_name(comparison.reference),
+            Self::Of => comparison.subject.clone(),
+            Self::Over => comparison.reference.clone(),
             Self::Ratio => ratio_range(&comparison.deciding_points(), sign),
             Self::Best => ratio_range(&[comparison.best()], sign),
-            Self::BestAt => point_text(comparison, comparison.best()),
+            Self::BestAt => point_text(dataset, comparison, comparison.best()),
             Self::Worst => ratio_range(&[comparison.worst()], sign),
-            Self::WorstAt => point_text(comparison, comparison.worst()),
+            Self::WorstAt => point_text(dataset, comparison, comparison.worst()),
             Self::Lowest => ratio_range(&[comparison.lowest()], sign),
-            Self::LowestAt => point_text(comparison, comparison.lowest()),
+            Self::LowestAt => point_text(dataset, comparison, comparison.lowest()),
             Self::Highest => ratio_range(&[comparison.highest()], sign),
-            Self::HighestAt => point_text(comparison, comparison.highest()),
+            Self::HighestAt => point_text(dataset, comparison, comparison.highest()),
             Self::From => {
-                let conditions = dataset.conditions(comparison.deciding_points()[0].observation);
+                let conditions = &comparison.deciding_points()[0].conditions;
                 phrases::scenario(dataset, conditions.get(..1).unwrap_or_default())
             }
-            Self::Value => phrases::observed_value(dataset, comparison.best().observation),
-            Self::OverValue => reference_value(comparison),
+            Self::Value => value(comparison.best().value, Bounded::AtLeast),
+            Self::OverValue => value(comparison.best().reference_value, Bounded::AtMost),
             Self::What => phrases::measure(dataset),
-            Self::OthersAt => points_not_ahead(comparison),
+            Self::OthersAt => points_not_ahead(dataset, comparison),
         }
     }
 }
 
 /// The range of the ratios of `points`, which says so if all are bounds on the same side.
-fn ratio_range(points: &[&ComparedPoint<'_>], sign: &str) -> String {
+fn ratio_range(points: &[&Outcome], sign: &str) -> String {
     let bounded = Bounded::new(
-        points.iter().all(|point| point.observation.is_lower_bound),
-        points.iter().all(|point| point.is_upper_bound),
+        points.iter().all(|point| point.ratio.bounded == Bounded::AtLeast),
+        points.iter().all(|point| point.ratio.bounded == Bounded::AtMost),
     );
     phrases::factors(points.iter().map(|point| point.ratio.value()), bounded, sign)
 }
 
 /// The scenario of `point`, without the conditions that all points of `comparison` share.
-fn point_text(comparison: &Comparison<'_>, point: &ComparedPoint<'_>) -> String {
-    let dataset = comparison.dataset;
-    let conditions = dataset.conditions(point.observation);
-    let mut varying: Vec<Condition> = conditions.to_vec();
+fn point_text(dataset: &Dataset<'_>, comparison: &Comparison, point: &Outcome) -> String {
+    let conditions = &point.conditions;
+    let mut varying: Vec<Condition> = conditions.clone();
     varying.retain(|condition| {
-        let mut points = comparison.points.iter();
-        points.any(|other| !dataset.conditions(other.observation).contains(condition))
+        comparison.outcomes.iter().any(|other| !other.conditions.contains(condition))
     });
     phrases::scenario(dataset, if varying.is_empty() { conditions } else { &varying })
 }
 
-fn points_not_ahead(comparison: &Comparison<'_>) -> String {
-    let points = comparison.points.iter().filter(|point| point.standing != Standing::Ahead);
-    let texts: Vec<String> = points.map(|point| point_text(comparison, point)).collect();
+fn points_not_ahead(dataset: &Dataset<'_>, comparison: &Comparison) -> String {
+    let points = comparison.outcomes.iter().filter(|point| point.standing() != Standing::Ahead);
+    let texts: Vec<String> = points.map(|point| point_text(dataset, comparison, point)).collect();
     if texts.len() > LISTED_POINTS_MAX {
         return format!("{} points", texts.len());
     }
     texts.join(" and at ")
-}
-
-/// The value of the reference at the best point. If the dataset lacks it, the ratio implies it.
-fn reference_value(comparison: &Comparison<'_>) -> String {
-    let dataset = comparison.dataset;
-    let best = comparison.best();
-    let reference = comparison.reference.or(dataset.baseline);
-    let value =
-        match reference.and_then(|system| dataset.observation(system, best.observation.scenario)) {
-            Some(observation) => observation.value.value(),
-            None => best.observation.value.value() / best.ratio.value(),
-        };
-    let bounded = Bounded::new(best.is_upper_bound, false);
-    format!("{}{}", bounded.sign(), phrases::value(dataset, value))
 }

@@ -6,6 +6,8 @@ use crate::analysis::dataset::Condition;
 use crate::analysis::samples::{LossSweep, THREE_SITES};
 use crate::figures::build_all;
 use crate::figures::samples::{published_experiments, published_run};
+use crate::points::PointTable;
+use crate::trials::Trial;
 use distkv_experiment::quantity::{
     CLIENTS_COUNT, CURVE_RECORDS_COUNT, IDLE_SHARE, SEARCH_CUT_COUNT,
 };
@@ -16,11 +18,11 @@ fn answer_from(experiment: &Experiment, figures: &[Figure], trials: &[Trial]) ->
     let mut analyses: Vec<FigureAnalysis<'_>> = figures.map(FigureAnalysis::new).collect();
     analyses.sort_by_key(|analysis| !analysis.figure.style.paper);
     let analyses: Vec<&FigureAnalysis<'_>> = analyses.iter().collect();
-    let trials: Vec<&Trial> =
-        trials.iter().filter(|trial| trial.experiment() == experiment.id).collect();
-    let contrasts = &Contrasts::from_main_figure(&analyses[0].datasets[0], experiment, &trials);
-    let (figures, trials) = (&analyses, &trials);
-    answer(Evidence { experiment, figures, trials, contrasts, sweep_table: None })
+    let table = PointTable::new(trials);
+    let points = &table.of(&experiment.id);
+    let contrasts = &Contrasts::from_figure(&analyses[0].datasets[0]);
+    let figures = &analyses;
+    answer(Evidence { experiment, figures, points, contrasts, sweep_table: None })
 }
 
 /// The answer of `sweep`, with the sentences of `written` if that is given.
@@ -174,7 +176,7 @@ fn answers_of_the_published_runs() {
             }
         }
         let trials = Trial::from_results(&results);
-        let figures = build_all(&experiments, &trials).unwrap();
+        let figures = build_all(&experiments, &PointTable::new(&trials)).unwrap();
         for experiment in &experiments {
             if figures.iter().any(|figure| figure.experiment == experiment.id) {
                 let answer = answer_from(experiment, &figures, &trials);
@@ -210,8 +212,8 @@ fn a_limited_peak_is_a_lower_bound_that_can_win_but_neither_lose_nor_tie() {
         with_limited_peaks(2.0, &["craft", "replicate"]),
     ] {
         text.push_str(&plain(&sweep_answer(&sweep, None)));
-        for point in sweep.figures()[0].all_points().filter(|point| point.ratio.is_some()) {
-            text.push_str(point.ratio_bounded().sign());
+        for ratio in sweep.figures()[0].all_points().filter_map(|point| point.ratio) {
+            text.push_str(ratio.bounded.sign());
         }
         text.push_str("\n\n");
     }
@@ -271,7 +273,7 @@ fn a_route_that_all_trials_share_is_named() {
     let mut results = crate::figures::samples::results(&[(1024, 0.0)]);
     let note = |results: &[distkv_experiment::TrialResult]| {
         let trials = Trial::from_results(results);
-        generic::common_routes(&trials.iter().collect::<Vec<_>>())
+        generic::common_routes(&PointTable::new(&trials).of("X"))
     };
     assert_eq!(note(&results), None);
     for result in &mut results {

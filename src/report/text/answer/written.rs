@@ -19,8 +19,8 @@ pub struct Blocks<'a> {
 
 pub struct Block<'a> {
     pub wording: &'a Wording,
-    /// The comparison that it names, if the run has its numbers.
-    pub comparison: Option<Comparison<'a>>,
+    /// The comparison that it names with its dataset, if the run has its numbers.
+    pub comparison: Option<(&'a Dataset<'a>, Comparison)>,
     /// Its sentence for the trend of that comparison, if it has one.
     template: Option<Template>,
 }
@@ -28,7 +28,7 @@ pub struct Block<'a> {
 /// A sentence of the file that applies to this run.
 #[derive(Clone, Copy)]
 pub enum Written<'a> {
-    Measured { template: &'a Template, comparison: &'a Comparison<'a> },
+    Measured { template: &'a Template, dataset: &'a Dataset<'a>, comparison: &'a Comparison },
     Unmeasured(&'a str),
 }
 
@@ -80,7 +80,7 @@ impl<'a> Blocks<'a> {
 impl<'a> Block<'a> {
     fn resolve(wording: &'a Wording, figures: &[&'a FigureAnalysis<'a>]) -> Self {
         let comparison = named_comparison(wording, figures);
-        let text = comparison.as_ref().and_then(|found| text_for(wording, found.trend()));
+        let text = comparison.as_ref().and_then(|(_, found)| text_for(wording, found.trend()));
         Self { wording, comparison, template: text.map(Template::parse) }
     }
 
@@ -92,8 +92,8 @@ impl<'a> Block<'a> {
     /// None if it has no sentence for what the run shows.
     pub fn written(&self) -> Option<Written<'_>> {
         match &self.comparison {
-            Some(comparison) => {
-                Some(Written::Measured { template: self.template.as_ref()?, comparison })
+            Some((dataset, comparison)) => {
+                Some(Written::Measured { template: self.template.as_ref()?, dataset, comparison })
             }
             None => self.wording.unmeasured.as_deref().map(Written::Unmeasured),
         }
@@ -103,7 +103,7 @@ impl<'a> Block<'a> {
 impl Written<'_> {
     pub fn sentence(self) -> Sentence {
         match self {
-            Self::Measured { template, comparison } => template.fill(comparison),
+            Self::Measured { template, dataset, comparison } => template.fill(dataset, comparison),
             Self::Unmeasured(text) => Sentence::parse(text),
         }
     }
@@ -118,7 +118,7 @@ pub fn wanted_values(wording: &Wording) -> ParameterList {
 fn named_comparison<'a>(
     wording: &Wording,
     figures: &[&'a FigureAnalysis<'a>],
-) -> Option<Comparison<'a>> {
+) -> Option<(&'a Dataset<'a>, Comparison)> {
     let dataset = named_dataset(wording, figures)?;
     let mut selection = Selection { at: wanted_values(wording), ..Selection::default() };
     if let Some(name) = &wording.of {
@@ -127,7 +127,7 @@ fn named_comparison<'a>(
     if let Some(name) = &wording.over {
         selection.reference = Some(dataset.system_named(name)?);
     }
-    Comparison::new(dataset, &selection)
+    Some((dataset, Comparison::new(dataset, &selection)?))
 }
 
 fn named_dataset<'a>(

@@ -2,7 +2,7 @@
 
 use super::{conditions, trial_counts};
 use crate::figures::footnote::{self, is_in_footnote, note_in_trials};
-use crate::figures::{Figure, Origin, Plot, Point, wording};
+use crate::figures::{Figure, Origin, Plot, Row, wording};
 use crate::trials::Note;
 use distkv_experiment::Parameter;
 use distkv_experiment::stats::{RANGE_BELOW, TRIALS_MIN};
@@ -68,7 +68,7 @@ fn statistics(figure: &Figure, origin: &Origin) -> String {
     let trials = trial_counts(origin);
     let plot = &figure.first_panel().plot;
     let is_timeline = matches!(plot, Plot::Timelines(_));
-    if matches!(plot, Plot::Distributions(_)) {
+    if matches!(plot, Plot::Distributions) {
         format!("samples of {trials}")
     } else if origin.trials_max == 1 {
         "one trial each, no interval".to_owned()
@@ -105,9 +105,9 @@ fn deterministic_points(figure: &Figure) -> Option<String> {
 }
 
 fn pooled_points(figure: &Figure) -> Option<String> {
-    let is_pooled = |point: &&Point| point.has(Note::POOLED);
+    let is_pooled = |point: &&Row| point.has(Note::POOLED);
     let first = figure.panels.iter().find_map(|panel| {
-        let point = panel.points()?.all().find(is_pooled)?;
+        let point = panel.rows.iter().find(is_pooled)?;
         Some(&panel.x_value(point).text)
     })?;
     match figure.all_points().filter(is_pooled).count() - 1 {

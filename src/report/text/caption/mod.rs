@@ -223,7 +223,7 @@ fn statistics(figure: &Figure, origin: &Origin) -> String {
     let trials = trial_counts(origin);
     let has_interval = |estimate: &Estimate| estimate.low.is_some() && !estimate.is_exact();
     match &figure.first_panel().plot {
-        Plot::Distributions(_) => format!("Each curve pools the samples of {trials}"),
+        Plot::Distributions => format!("Each curve pools the samples of {trials}"),
         Plot::Surface(surface) if surface.break_even.is_some() => break_even::criterion(figure),
         _ if origin.trials_max <= 1 => "Each result is from a single trial".to_owned(),
         Plot::Timelines(_) if origin.has_only_ranges() => {

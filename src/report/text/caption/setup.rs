@@ -80,8 +80,8 @@ fn statistics(origins: &[Origin]) -> Option<String> {
 /// True if the y axis need not include an end of some interval.
 pub fn has_outlying_interval(panel: &Panel) -> bool {
     let Some(points) = panel.points() else { return false };
-    let reach = panel.style.y.range.map_or_else(|| points.interval_reach(), |[from, to]| from..=to);
-    let mut ends = points.all().flat_map(|point| [point.y.low, point.y.high]).flatten();
+    let reach = panel.style.y.range.map_or_else(|| panel.interval_reach(), |[from, to]| from..=to);
+    let mut ends = panel.rows.iter().flat_map(|point| [point.y.low, point.y.high]).flatten();
     // The axis of bars begins at 0, so it includes every lower end.
     ends.any(|end| end > *reach.end() || !points.as_bars && end < *reach.start())
 }

@@ -3,7 +3,7 @@
 pub mod introduction;
 pub mod setup;
 
-use crate::analysis::plotted::Precision;
+use crate::analysis::precision::Precision;
 
 /// A share as a margin: `±2.5 %`.
 pub fn margin_text(share: f64) -> String {

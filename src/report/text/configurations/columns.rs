@@ -8,13 +8,13 @@ use super::definition::{ColumnDefinition, Section, Topic};
 use super::{fields, notes};
 use crate::analysis::configurations::{Configurations, DataSurvival, Row, Sites};
 use crate::analysis::costs::Prices;
-use crate::analysis::point::PointSummary;
 use crate::format::Bounded;
 use crate::format::table::Field;
 use crate::names::{parameter_text, shown_value};
+use crate::points::Point;
 use crate::trials::{ParameterList, peak_metric};
 use distkv_experiment::metric::Metric;
-use distkv_experiment::quantity::{GET, OPERATION_KINDS, PUT, RMW, SCAN};
+use distkv_experiment::quantity::{GET, LINK_USE_SHARE, OPERATION_KINDS, PUT, RMW, SCAN};
 use distkv_experiment::{DiskFailures, Parameter};
 use serde_json::Value;
 
@@ -38,7 +38,7 @@ impl<'a> Columns<'a> {
         disks: DiskFailures,
         prices: &'a Prices,
     ) -> Self {
-        let kind_count = |point: &PointSummary<'_>| {
+        let kind_count = |point: &Point<'_>| {
             OPERATION_KINDS.iter().filter(|kind| point.has_operations(kind)).count()
         };
         Self {
@@ -134,11 +134,11 @@ impl<'a> Columns<'a> {
             self.number("throughput_ops_per_s", "ops/s", |row| row.scores.ops_per_s)
                 .terminal_if(!self.compares_peaks, Section::Throughput, "ops/s")
                 .terminal_fields(self.fields(|row| {
-                    let throughput = row.point.throughput;
+                    let throughput = row.point.throughput();
                     throughput.map_or(Field::Empty, |found| fields::throughput(found, false))
                 })),
             self.number("throughput_within_percent", "\u{b1} %", |row| {
-                fields::margin_percent(row.point.throughput?)
+                fields::margin_percent(row.point.throughput()?)
             })
             .meaning("\u{b1} is how far the 95 % confidence interval extends above a throughput."),
             self.number("p50_ms", "p50 ms", |row| row.scores.p50_ms)
@@ -202,19 +202,18 @@ impl<'a> Columns<'a> {
             .terminal_if(!self.compares_peaks && has_closed_loop, Section::Speedup, "speedup")
             .terminal_fields(self.speedups(&Metric::Throughput))
             .terminal_notes(Topic::Meaning, notes::references(self.configurations)),
-            self.column("baseline", "baseline", |row| {
-                name(row.speedup.map(|speedup| speedup.baseline))
-            }),
+            self.column("baseline", "baseline", |row| name(row.speedup.and(row.baseline))),
         ]
     }
 
     fn circumstances(&self) -> Vec<ColumnDefinition> {
         vec![
             self.number("link_use_percent", "link utilisation %", |row| {
-                Some((100.0 * row.point.link_use?.value()).round())
+                let share = row.point.estimate(&Metric::Quantity(LINK_USE_SHARE.to_owned()))?;
+                Some((100.0 * share.value()).round())
             })
             .meaning("The link utilisation is that of the busiest rate-limited link."),
-            self.column("limited_by", "bottleneck", |row| fields::bottleneck(&row.point.notes)),
+            self.column("limited_by", "bottleneck", |row| fields::bottleneck(row.point.notes())),
             self.column("source", "", |row| {
                 Field::plain(if row.point.is_simulated() { "simulated" } else { "measured" })
             }),
@@ -304,19 +303,21 @@ impl<'a> Columns<'a> {
     fn reported_resources(&self) -> Vec<ColumnDefinition> {
         let has_program = self.any(|point| point.parameters().own_store_name().is_some());
         vec![
-            self.number("error_percent", "errors %", |row| Some(row.point.error_percent?.value()))
-                .shown_if(has_program)
-                .terminal_if(has_program, Section::Other, "errors %")
-                .priority(320),
-            self.number("cpu_us_per_op", "CPU \u{b5}s/op", |row| Some(row.point.cost?.cpu_us))
+            self.number("error_percent", "errors %", |row| {
+                Some(row.point.estimate(&Metric::ErrorShare)?.value())
+            })
+            .shown_if(has_program)
+            .terminal_if(has_program, Section::Other, "errors %")
+            .priority(320),
+            self.number("cpu_us_per_op", "CPU \u{b5}s/op", |row| Some(row.point.cost()?.cpu_us))
                 .shown_if(has_program)
                 .terminal_if(has_program, Section::Other, "CPU \u{b5}s/op")
                 .priority(80),
             self.number("written_bytes_per_op", "written B/op", |row| {
-                Some(row.point.cost?.written_bytes)
+                Some(row.point.cost()?.written_bytes)
             })
             .shown_if(has_program),
-            self.number("sent_bytes_per_op", "sent B/op", |row| row.point.cost?.sent_bytes)
+            self.number("sent_bytes_per_op", "sent B/op", |row| row.point.cost()?.sent_bytes)
                 .shown_if(has_program),
         ]
     }
@@ -330,17 +331,17 @@ impl<'a> Columns<'a> {
                 Field::measured(row.scores.peak_ops_per_s).bounded(bounded)
             })
             .note_if(
-                self.any(|point| point.peak.is_some()),
+                self.any(|point| point.peak().is_some()),
                 Topic::Phase,
                 format!("All columns but those of the peak are measured with {clients}."),
             )
             .terminal_if(self.compares_peaks, Section::Throughput, "peak ops/s")
-            .terminal_fields(self.fields(|row| match &row.point.peak {
+            .terminal_fields(self.fields(|row| match row.point.peak() {
                 Some(peak) => fields::throughput(peak.throughput, peak.is_lower_bound),
                 None => Field::Empty,
             })),
             self.number("peak_within_percent", "peak \u{b1} %", |row| {
-                fields::margin_percent(row.point.peak.as_ref()?.throughput)
+                fields::margin_percent(row.point.peak()?.throughput)
             }),
             self.column("peak_gain", &self.speedup_heading("peak speedup"), |row| {
                 fields::speedup(row.peak_speedup)
@@ -348,20 +349,20 @@ impl<'a> Columns<'a> {
             .terminal_if(self.compares_peaks, Section::Speedup, "speedup")
             .terminal_fields(self.speedups(&peak_metric()))
             .terminal_notes(Topic::Meaning, notes::references(self.configurations)),
-            self.number("peak_clients", "peak clients", |row| row.point.peak.as_ref()?.clients),
+            self.number("peak_clients", "peak clients", |row| row.point.peak()?.clients),
             self.column("peak_limited_by", "peak bottleneck", |row| {
-                row.point.peak.as_ref().map_or(Field::Empty, fields::peak_limit)
+                row.point.peak().map_or(Field::Empty, fields::peak_limit)
             }),
             self.overhead("passing_disk_per_user_byte", "initial storage overhead", |row| {
-                Some(row.point.storage.transient_overhead?.value())
+                Some(row.point.storage().transient_overhead?.value())
             })
             .note_if(
-                self.any(|point| point.storage.transient_overhead.is_some()),
+                self.any(|point| point.storage().transient_overhead.is_some()),
                 Topic::Phase,
                 "The initial storage overhead includes surplus shards, which nodes drop within \
                  seconds.",
             ),
-            self.flag("peak_is_lower_bound", |row| Some(row.point.peak.as_ref()?.is_lower_bound)),
+            self.flag("peak_is_lower_bound", |row| Some(row.point.peak()?.is_lower_bound)),
             self.flag("peak_gain_is_upper_bound", |row| {
                 Some(row.peak_speedup?.bounded == Bounded::AtMost)
             }),
@@ -493,7 +494,7 @@ impl<'a> Columns<'a> {
         self.column(name, heading, |row| row.sites.map_or(Field::Empty, &field))
     }
 
-    fn any(&self, holds: impl Fn(&PointSummary<'_>) -> bool) -> bool {
+    fn any(&self, holds: impl Fn(&Point<'_>) -> bool) -> bool {
         self.configurations.points().any(holds)
     }
 }

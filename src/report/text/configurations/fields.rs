@@ -1,9 +1,10 @@
 //! The cells of the table of configurations that are more than a number.
 
-use crate::analysis::configurations::{DataSurvival, Row, Sites, Speedup};
-use crate::analysis::point::{HarnessLimit, Peak};
+use crate::analysis::configurations::{DataSurvival, Row, Sites};
+use crate::comparisons::Ratio;
 use crate::format::table::Field;
 use crate::format::{Bounded, number_text, ratio_number};
+use crate::points::{HarnessLimit, Peak};
 use crate::trials::Note;
 use distkv_experiment::quantity::RMW;
 use distkv_experiment::stats::Estimate;
@@ -19,7 +20,7 @@ pub fn marked(name: &str, row: &Row<'_>, compares_peaks: bool) -> String {
     let mut marks = Vec::new();
     if row.point.has_note(Note::ERRORS) {
         marks.push(Note::ERRORS.term());
-    } else if row.point.has_unserved_operations || row.point.has_note(Note::BEHIND) {
+    } else if row.point.has_unserved_operations() || row.point.has_note(Note::BEHIND) {
         marks.push(Note::BEHIND.term());
     }
     let notes = row.main_notes(compares_peaks);
@@ -35,9 +36,9 @@ pub fn marked(name: &str, row: &Row<'_>, compares_peaks: bool) -> String {
 
 /// The notes of a row, without its bottleneck, which has a column of its own.
 pub fn notes(row: &Row<'_>) -> Field {
-    let mut notes = row.point.notes.clone();
+    let mut notes = row.point.notes().to_vec();
     notes.retain(|note| note.bottleneck().is_none());
-    if row.point.storage.is_before_failures {
+    if row.point.storage().is_before_failures {
         notes.push(Note::STORED_BEFORE_FAILURES);
     }
     Field::Text(Note::join_keys(&notes, "; "))
@@ -59,8 +60,8 @@ pub fn throughput(estimate: Estimate, is_lower_bound: bool) -> Field {
     Field::Named(estimate.value().into(), text)
 }
 
-pub fn speedup(speedup: Option<Speedup>) -> Field {
-    speedup.map_or(Field::Empty, |speedup| factor(speedup.ratio.value(), speedup.bounded))
+pub fn speedup(speedup: Option<Ratio>) -> Field {
+    speedup.map_or(Field::Empty, |speedup| factor(speedup.value(), speedup.bounded))
 }
 
 /// A ratio that people read as a factor: `2.93x`.

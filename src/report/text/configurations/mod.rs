@@ -1,7 +1,7 @@
 //! The table that tells which configuration to deploy.
 //!
 //! To add a column, add one definition to [`columns`]. If it shows a new number, compute that in
-//! `PointSummary`. The files, the report and the terminal all follow from the definitions.
+//! `Point`. The files, the report and the terminal all follow from the definitions.
 
 mod columns;
 mod definition;

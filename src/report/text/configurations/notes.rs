@@ -1,9 +1,9 @@
 //! The notes of the table of configurations whose words depend on its rows or its assumptions.
 
 use crate::analysis::configurations::Configurations;
-use crate::analysis::point::StorageBasis;
 use crate::format::{capitalised, listed, number_text};
 use crate::names::parameter_text;
+use crate::points::StorageBasis;
 use crate::trials::Note;
 use distkv_experiment::remarks::LIMITED_BY;
 use distkv_experiment::sites::CREDIT;
@@ -22,7 +22,7 @@ pub fn disk_failures(disks: DiskFailures) -> String {
 /// What the storage overheads of the rows count.
 pub fn storage_bases(configurations: &Configurations<'_>) -> String {
     let bases: BTreeSet<StorageBasis> =
-        configurations.points().filter_map(|point| point.storage.basis).collect();
+        configurations.points().filter_map(|point| point.storage().basis).collect();
     let sentences: Vec<&str> = bases.into_iter().map(storage_basis).collect();
     sentences.join(" ")
 }
@@ -42,7 +42,7 @@ const fn storage_basis(basis: StorageBasis) -> &'static str {
 
 /// Warns that the storage overhead is not that of the failures in the table.
 pub fn storage_before_failures(configurations: &Configurations<'_>) -> Option<String> {
-    let applies = configurations.points().any(|point| point.storage.is_before_failures);
+    let applies = configurations.points().any(|point| point.storage().is_before_failures);
     applies.then(|| {
         "Storage is measured before the nodes fail; later writes may need more.".to_owned()
     })
@@ -127,7 +127,7 @@ pub fn reading_updates(configurations: &Configurations<'_>) -> Option<String> {
 pub fn remarks(configurations: &Configurations<'_>) -> Option<String> {
     let notes: BTreeSet<Note> = configurations
         .points()
-        .flat_map(|point| point.notes.iter().copied())
+        .flat_map(|point| point.notes().iter().copied())
         .filter(|note| note.bottleneck().is_none())
         .filter(|note| ![Note::NOT_JUDGED, Note::READING_UPDATES].contains(note))
         .collect();

@@ -2,7 +2,7 @@
 
 use super::definition::{ColumnDefinition, Topic};
 use super::notes;
-use crate::figures::{Figure, Panel, Point};
+use crate::figures::{Figure, Panel, Place, Row};
 use crate::format::listed;
 use crate::format::table::Field;
 use crate::text::caption::setup_sentence;
@@ -49,7 +49,7 @@ fn panel_column(panel: &Panel, systems: &[&str]) -> ColumnDefinition {
     ColumnDefinition::new(name, panel.name(), fields)
 }
 
-fn field(panel: &Panel, point: &Point) -> Field {
+fn field(panel: &Panel, point: &Row) -> Field {
     let value = point.y.value();
     if shows_nines(panel) {
         Field::Number(10_f64.powf(-value))
@@ -70,7 +70,7 @@ fn hollow_notes(figure: &Figure, system: &str) -> String {
     let mut parts = Vec::new();
     for panel in &figure.panels {
         if let Some(point) = point_of(panel, system)
-            && point.is_hollow
+            && point.is_hollow()
         {
             let name = panel.name();
             parts.push(format!("{name}: {}", Note::join_keys(&point.notes, ", ")));
@@ -103,13 +103,11 @@ fn bottlenecks(panel: &Panel) -> Option<String> {
 }
 
 /// The point of each system, with the system's name in the legend.
-fn points(panel: &Panel) -> impl Iterator<Item = (&str, &Point)> {
-    let lines = panel.points().map_or(&[][..], |points| &points.lines);
-    lines
-        .iter()
-        .filter_map(|line| Some((panel.series[line.series].legend.as_str(), line.points.first()?)))
+fn points(panel: &Panel) -> impl Iterator<Item = (&str, &Row)> {
+    let points = panel.rows.iter().filter(|row| row.place == Place::Point);
+    points.map(|row| (panel.series[row.series].legend.as_str(), row))
 }
 
-fn point_of<'a>(panel: &'a Panel, system: &str) -> Option<&'a Point> {
+fn point_of<'a>(panel: &'a Panel, system: &str) -> Option<&'a Row> {
     points(panel).find(|(name, _)| *name == system).map(|(_, point)| point)
 }

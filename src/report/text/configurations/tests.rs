@@ -1,13 +1,14 @@
 //! Tests of the table of configurations.
 
 use super::*;
-use crate::analysis::point::{Peak, PointSummary};
 use crate::figures::samples;
 use crate::format::table::Field;
 use crate::format::table::TERMINAL_WIDTH;
-use crate::trials::{Note, Trial};
-use distkv_experiment::TrialResult;
+use crate::points::PointTable;
+use crate::trials::Trial;
+use distkv_experiment::quantity::CLIENTS_COUNT;
 use distkv_experiment::sample::sample;
+use distkv_experiment::{PhaseResult, TrialResult};
 use std::collections::BTreeSet;
 
 fn table(results: &[TrialResult], disks: DiskFailures) -> ConfigurationTable {
@@ -18,10 +19,9 @@ fn table_of(series: &[&str], results: &[TrialResult], disks: DiskFailures) -> Co
     let mut experiment = samples::experiment("x = 'value_bytes'\ny = 'throughput'");
     experiment.figures[0].series.extend(series.iter().map(|key| (*key).to_owned()));
     let trials = Trial::from_results(results);
-    let trials: Vec<&Trial> = trials.iter().collect();
-    let points = PointSummary::for_experiment(&experiment, &trials);
+    let points = PointTable::new(&trials);
     let prices = Prices::built_in().unwrap();
-    let configurations = Configurations::new(&experiment, &points, disks, &prices).unwrap();
+    let configurations = Configurations::new(&experiment, &points.of("X"), disks, &prices).unwrap();
     ConfigurationTable::new(&configurations, disks, &prices)
 }
 
@@ -93,27 +93,18 @@ fn many_conditions_become_subheadings_and_a_long_name_takes_several_lines() {
 
 #[test]
 fn a_row_is_marked_by_its_peak_as_the_figure_of_peaks_is() {
-    let experiment = samples::experiment("x = 'value_bytes'\ny = 'throughput'");
-    let trials = Trial::from_results(&samples::results(&[(1024, 200.0)]));
-    let trials: Vec<&Trial> = trials.iter().collect();
-    let mut points = PointSummary::for_experiment(&experiment, &trials);
-    for point in &mut points {
-        let mut peak = Peak {
-            throughput: point.throughput.unwrap(),
-            clients: None,
-            is_lower_bound: false,
-            operations: None,
-            notes: Vec::new(),
-        };
-        let is_coded = point.parameters().policy == "craft";
-        let notes = if is_coded { &mut peak.notes } else { &mut point.notes };
-        notes.push(Note::NO_PREDICTION);
-        point.peak = Some(peak);
+    let mut results = samples::results(&[(1024, 200.0)]);
+    for result in &mut results {
+        let mut peak = PhaseResult { name: "peak".to_owned(), ..result.phases[1].clone() };
+        peak.numbers.insert(CLIENTS_COUNT.to_owned(), 64.0);
+        // Erasure coding exceeds its bound only at the peak, and replication only below it.
+        let is_coded = result.trial.config.policy == "craft";
+        peak.throughput_ops_per_s = if is_coded { 1e6 } else { 10.0 };
+        result.phases[1].throughput_ops_per_s = if is_coded { 10.0 } else { 1e6 };
+        result.phases.push(peak);
     }
-    let (disks, prices) = (DiskFailures::default(), Prices::built_in().unwrap());
-    let rows = Configurations::new(&experiment, &points, disks, &prices).unwrap();
-    let lines = ConfigurationTable::new(&rows, disks, &prices).narrow().grouped.lines();
-    let marked: Vec<bool> = lines[1..].iter().map(|line| line.contains("no prediction")).collect();
+    let lines = table(&results, DiskFailures::default()).narrow().grouped.lines();
+    let marked: Vec<bool> = lines[1..].iter().map(|line| line.contains("above bound")).collect();
     assert_eq!(marked, [false, true], "{lines:?}");
 }
 

@@ -27,7 +27,7 @@ impl InlineSvg {
             match element {
                 Element::Shape(shape, style) => writer.shape(shape, style),
                 Element::Text(text) => writer.text(text),
-                Element::Point(position) => writer.point(*position),
+                Element::Row(position) => writer.point(*position),
                 Element::SeriesStart(index) => writer.start_series(*index),
                 Element::SeriesEnd => writer.end_series(),
             }

@@ -28,7 +28,7 @@ enum Element {
     Shape(Shape, ShapeStyle),
     Text(Text),
     /// The position of a plotted value.
-    Point(Position),
+    Row(Position),
     /// The following elements belong to the series with this index. It ends the previous series.
     SeriesStart(usize),
     SeriesEnd,
@@ -115,7 +115,7 @@ impl Canvas {
     /// Records the position of a plotted value. The order of the calls must be that of the rows in
     /// the figure's table.
     pub fn annotate_point(&mut self, position: Position) {
-        self.elements.push(Element::Point(self.clamp(position)));
+        self.elements.push(Element::Row(self.clamp(position)));
     }
 
     /// Starts the series with this index among all series of the figure.
@@ -140,7 +140,7 @@ impl Canvas {
     pub fn characters(&self) -> impl Iterator<Item = char> {
         let texts = self.elements.iter().filter_map(|element| match element {
             Element::Text(text) => Some(&text.content),
-            Element::Shape(..) | Element::Point(_) => None,
+            Element::Shape(..) | Element::Row(_) => None,
             Element::SeriesStart(_) | Element::SeriesEnd => None,
         });
         texts.flat_map(|content| content.chars())

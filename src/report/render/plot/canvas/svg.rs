@@ -20,7 +20,7 @@ pub(super) fn document(canvas: &Canvas) -> Result<String, PlotError> {
         match element {
             Element::Shape(shape, style) => draw_shape(&area, shape, *style)?,
             Element::Text(text) => draw_text(&area, text)?,
-            Element::Point(_) | Element::SeriesStart(_) | Element::SeriesEnd => {}
+            Element::Row(_) | Element::SeriesStart(_) | Element::SeriesEnd => {}
         }
     }
     area.present()?;

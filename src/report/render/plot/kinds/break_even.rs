@@ -25,7 +25,7 @@ impl PlotKind for BreakEven {
         Vec::new()
     }
 
-    fn shared_x_values(&self) -> Vec<f64> {
+    fn shared_x_values(&self, _panel: &Panel) -> Vec<f64> {
         self.rates()
     }
 

@@ -1,7 +1,7 @@
 //! Cumulative distributions.
 
-use super::{LegendItem, PlotKind};
-use crate::figures::{Distribution, Panel, wording};
+use super::PlotKind;
+use crate::figures::{Line, Panel, wording};
 use crate::format::unit_symbol;
 use crate::names::metric_label;
 use crate::render::plot::canvas::{Canvas, Position};
@@ -10,23 +10,21 @@ use crate::render::plot::marks::{self, Fill};
 use crate::render::plot::sheet::{Axis, Content, Frame, Sample, Scale, ScaleStart, Subplot, Tick};
 use crate::render::plot::style::SeriesStyle;
 
-impl PlotKind for Vec<Distribution> {
-    fn legend_items<'a>(&'a self, panel: &'a Panel) -> Vec<LegendItem<'a>> {
-        self.iter().map(|line| LegendItem::Series(&panel.series[line.series])).collect()
-    }
+pub(super) struct Distributions;
 
-    fn shared_x_values(&self) -> Vec<f64> {
-        self.iter().flat_map(|line| [line.values[0], line.quantile(1.0)]).collect()
+impl PlotKind for Distributions {
+    fn shared_x_values(&self, panel: &Panel) -> Vec<f64> {
+        panel.lines().iter().flat_map(|line| [line.quantile(0.0), line.quantile(1.0)]).collect()
     }
 
     fn subplot<'a>(&'a self, context: &'a PanelContext<'a>) -> Subplot<'a> {
         let metric = &context.panel.metric;
         let mut legend = Vec::new();
-        for (distribution, series) in self.iter().zip(&context.series) {
+        for (distribution, series) in context.lines.iter().zip(&context.series) {
             let mut entry = series.legend_entry(Sample::Line);
             // Panels differ in the number of samples, and the values of latencies are quantiles.
             if context.is_only_panel() && metric.latency().is_none() {
-                entry.label.push_str(&format!(", n={}", distribution.values.len()));
+                entry.label.push_str(&format!(", n={}", distribution.rows.len()));
             }
             legend.push(entry);
         }
@@ -39,13 +37,13 @@ impl PlotKind for Vec<Distribution> {
             y: share_axis(context),
             legend,
             header_rows: 0,
-            content: Box::new(Curves { distributions: self, series: &context.series }),
+            content: Box::new(Curves { distributions: &context.lines, series: &context.series }),
         }
     }
 }
 
 struct Curves<'a> {
-    distributions: &'a [Distribution],
+    distributions: &'a [Line<'a>],
     series: &'a [StyledSeries<'a>],
 }
 
@@ -53,19 +51,19 @@ impl Content for Curves<'_> {
     fn draw(&self, canvas: &mut Canvas, frame: &Frame<'_>) {
         for (distribution, series) in self.distributions.iter().zip(self.series) {
             canvas.start_series(series.index);
-            draw_curve(canvas, frame, distribution, series.style);
+            draw_curve(canvas, frame, *distribution, series.style);
         }
         canvas.end_series();
     }
 }
 
 /// Draws a step at each sample, and a marker at each quartile.
-fn draw_curve(canvas: &mut Canvas, frame: &Frame<'_>, curve: &Distribution, style: SeriesStyle) {
-    let count = curve.values.len() as f64;
-    let mut path = vec![frame.position(curve.values[0], 0.0)];
-    for (index, value) in curve.values.iter().enumerate() {
-        let step_top = frame.position(*value, (index + 1) as f64 / count);
-        path.push(frame.position(*value, index as f64 / count));
+fn draw_curve(canvas: &mut Canvas, frame: &Frame<'_>, curve: Line<'_>, style: SeriesStyle) {
+    let count = curve.rows.len() as f64;
+    let mut path = vec![frame.position(curve.quantile(0.0), 0.0)];
+    for (index, value) in curve.rows.iter().map(|row| row.y.value()).enumerate() {
+        let step_top = frame.position(value, (index + 1) as f64 / count);
+        path.push(frame.position(value, index as f64 / count));
         path.push(step_top);
         canvas.annotate_point(frame.rect.clamp(step_top));
     }

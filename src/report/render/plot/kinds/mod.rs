@@ -22,7 +22,7 @@ pub(super) fn for_panel(panel: &Panel) -> &dyn PlotKind {
         Plot::Points(points) => points,
         Plot::Stacked(bars) => bars,
         Plot::Timelines(timelines) => timelines,
-        Plot::Distributions(distributions) => distributions,
+        Plot::Distributions => &distributions::Distributions,
         Plot::Surface(surface) => match surface.break_even.as_deref() {
             Some(break_even) => break_even,
             None => surface,
@@ -33,10 +33,12 @@ pub(super) fn for_panel(panel: &Panel) -> &dyn PlotKind {
 /// How the data of one kind of plot is drawn.
 pub(super) trait PlotKind {
     /// What needs a style from the theme. [`PanelContext::series`] has the styles in this order.
-    fn legend_items<'a>(&'a self, panel: &'a Panel) -> Vec<LegendItem<'a>>;
+    fn legend_items<'a>(&'a self, panel: &'a Panel) -> Vec<LegendItem<'a>> {
+        panel.lines().iter().map(|line| LegendItem::Series(&panel.series[line.series])).collect()
+    }
 
     /// The values that the x axes of all panels must include.
-    fn shared_x_values(&self) -> Vec<f64> {
+    fn shared_x_values(&self, _panel: &Panel) -> Vec<f64> {
         Vec::new()
     }
 
@@ -80,14 +82,15 @@ impl<'a> LegendItem<'a> {
     pub fn most_general(self, figure: &'a Figure, panel: &'a Panel) -> (Self, &'a Panel) {
         let Self::Series(series) = self else { return (self, panel) };
         for other_panel in &figure.panels {
-            if !["code", "nodes", "k", "m"].contains(&other_panel.x_axis.key.as_str()) {
+            let has_codes = ["code", "nodes", "k", "m"].contains(&other_panel.x_axis.key.as_str());
+            if !has_codes || other_panel.points().is_none() {
                 continue;
             }
-            for line in other_panel.points().into_iter().flat_map(|points| &points.lines) {
+            for line in other_panel.lines() {
                 let other = &other_panel.series[line.series];
                 let is_same =
                     other.parameters == series.parameters && other.source == series.source;
-                if is_same && line.points.len() > 1 {
+                if is_same && line.rows.len() > 1 {
                     return (Self::Series(other), other_panel);
                 }
             }

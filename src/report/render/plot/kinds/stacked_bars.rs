@@ -2,7 +2,7 @@
 
 use super::bar_marks::{self, GROUP_WIDTH};
 use super::{LegendItem, PlotKind};
-use crate::figures::{Panel, Plot, Stack, StackedBars, wording};
+use crate::figures::{Panel, Stack, StackedBars, wording};
 use crate::format::amount_text;
 use crate::render::plot::canvas::font::{NOTE_SIZE, text_width};
 use crate::render::plot::canvas::{Canvas, Position, Rect};
@@ -20,20 +20,20 @@ impl PlotKind for StackedBars {
         self.parts.iter().map(|name| LegendItem::Part(name)).collect()
     }
 
-    fn y_values(&self, _panel: &Panel) -> Vec<f64> {
+    fn y_values(&self, panel: &Panel) -> Vec<f64> {
         let mut values = Vec::new();
-        for stack in &self.stacks {
+        for stack in panel.stacks() {
             let height = total_height(stack);
             values.push(height);
-            values.push(stack.total.high.unwrap_or(height).max(height));
+            values.push(stack.total.y.high.unwrap_or(height).max(height));
         }
         values
     }
 
     fn subplot<'a>(&'a self, context: &'a PanelContext<'a>) -> Subplot<'a> {
-        let as_shares = is_drawn_as_shares(self, context);
+        let as_shares = is_drawn_as_shares(context);
         let new_bar = |stack| StackedBar::new(stack, self.quantity.unit, context, as_shares);
-        let bars: Vec<StackedBar<'_>> = self.stacks.iter().map(new_bar).collect();
+        let bars: Vec<StackedBar<'_>> = context.panel.stacks().into_iter().map(new_bar).collect();
         // The labels are rotated and stand above the bars.
         let label_width =
             bars.iter().map(|bar| text_width(&bar.label, NOTE_SIZE)).fold(0, i32::max);
@@ -50,7 +50,7 @@ impl PlotKind for StackedBars {
 
 /// One bar, ready to be drawn.
 struct StackedBar<'a> {
-    stack: &'a Stack,
+    stack: Stack<'a>,
     parts: &'a [StyledSeries<'a>],
     /// The edges of the bar on the x axis.
     left: f64,
@@ -70,16 +70,17 @@ impl Content for Vec<StackedBar<'_>> {
 }
 
 impl<'a> StackedBar<'a> {
-    fn new(stack: &'a Stack, unit: Unit, context: &'a PanelContext<'a>, as_shares: bool) -> Self {
+    fn new(stack: Stack<'a>, unit: Unit, context: &'a PanelContext<'a>, as_shares: bool) -> Self {
         let series = &context.panel.series;
         let width = GROUP_WIDTH / series.len().max(1) as f64;
-        let left = stack.position as f64 - GROUP_WIDTH / 2.0 + width * stack.series as f64;
+        let left =
+            stack.total.position as f64 - GROUP_WIDTH / 2.0 + width * stack.total.series as f64;
         let mut words = Vec::new();
         if series.len() > 1 {
-            words.push(series[stack.series].legend.clone());
+            words.push(series[stack.total.series].legend.clone());
         }
         if as_shares {
-            words.push(amount_text(stack.total.value(), unit));
+            words.push(amount_text(stack.total.y.value(), unit));
         }
         Self {
             stack,
@@ -101,7 +102,7 @@ impl<'a> StackedBar<'a> {
         let mut top = Position::new(centre_x, frame.y_at(height));
         canvas.annotate_point(top);
         // The interval is that of the sum, so a bar of shares has none.
-        let total = self.stack.total;
+        let total = self.stack.total.y;
         if self.scale == 1.0
             && let (Some(low), Some(high)) = (total.low, total.high)
         {
@@ -119,11 +120,11 @@ impl<'a> StackedBar<'a> {
     /// Draws the parts from the axis upwards, and returns the y at which the last one ends.
     fn draw_parts(&self, canvas: &mut Canvas, frame: &Frame<'_>, centre_x: i32) -> f64 {
         let mut from = 0.0;
-        for (index, (estimate, part)) in self.stack.parts.iter().zip(self.parts).enumerate() {
-            let height = part_height(estimate.as_ref());
+        for (index, part) in self.parts.iter().enumerate() {
+            let height = part_height(self.stack, index);
             let to = from + height * self.scale;
             canvas.start_series(index);
-            if estimate.is_some() {
+            if self.stack.part(index).is_some() {
                 canvas.annotate_point(Position::new(centre_x, frame.y_at(f64::midpoint(from, to))));
             }
             if height > 0.0 {
@@ -139,8 +140,8 @@ impl<'a> StackedBar<'a> {
 
 /// True if the bars differ too much for one axis, which neither another panel nor the figure's
 /// block determines.
-fn is_drawn_as_shares(bars: &StackedBars, context: &PanelContext<'_>) -> bool {
-    let heights = bars.stacks.iter().map(total_height);
+fn is_drawn_as_shares(context: &PanelContext<'_>) -> bool {
+    let heights = context.panel.stacks().into_iter().map(total_height);
     let min = heights.clone().fold(f64::INFINITY, f64::min);
     let max = heights.fold(0.0, f64::max);
     max > MAX_HEIGHT_RATIO * min
@@ -163,18 +164,12 @@ fn y_axis(bars: &StackedBars, context: &PanelContext<'_>, as_shares: bool) -> Ax
 
 /// A part that is too small to be seen in any bar has no entry in the legend.
 fn legend(context: &PanelContext<'_>) -> Vec<LegendEntry> {
-    let mut stacks: Vec<&Stack> = Vec::new();
-    for panel in &context.figure.panels {
-        if let Plot::Stacked(bars) = &panel.plot {
-            stacks.extend(&bars.stacks);
-        }
-    }
+    let stacks: Vec<Stack<'_>> = context.figure.panels.iter().flat_map(Panel::stacks).collect();
     let mut legend = Vec::new();
     for (index, part) in context.series.iter().enumerate() {
-        let is_visible = stacks.iter().any(|stack| {
-            let height = part_height(stack.parts.get(index).and_then(Option::as_ref));
-            height / total_height(stack) > MIN_VISIBLE_SHARE
-        });
+        let is_visible = stacks
+            .iter()
+            .any(|&stack| part_height(stack, index) / total_height(stack) > MIN_VISIBLE_SHARE);
         if is_visible {
             legend.push(part.legend_entry(Sample::Bar));
         }
@@ -182,12 +177,12 @@ fn legend(context: &PanelContext<'_>) -> Vec<LegendEntry> {
     legend
 }
 
-fn part_height(part: Option<&Estimate>) -> f64 {
-    part.map_or(0.0, |part| part.value().max(0.0))
+fn part_height(stack: Stack<'_>, index: usize) -> f64 {
+    stack.part(index).map_or(0.0, |height| height.max(0.0))
 }
 
-fn total_height(stack: &Stack) -> f64 {
-    stack.parts.iter().map(|part| part_height(part.as_ref())).sum()
+fn total_height(stack: Stack<'_>) -> f64 {
+    stack.parts.iter().map(|part| part.y.value().max(0.0)).sum()
 }
 
 /// Above this ratio of the highest to the lowest bar, parts are drawn as shares of their bar.

@@ -3,7 +3,7 @@
 
 use super::{LegendItem, PlotKind};
 use crate::figures::wording::{self, MapLegend};
-use crate::figures::{self, Cell, Coordinate, Panel, Plot, Surface};
+use crate::figures::{self, Coordinate, Panel, Row, Surface};
 use crate::format::ratio_decimals;
 use crate::names::legend_name;
 use crate::render::plot::canvas::font::{NOTE_SIZE, TEXT_SIZE, text_width};
@@ -58,7 +58,7 @@ struct RatioFormat {
 
 impl Content for Cells<'_> {
     fn draw(&self, canvas: &mut Canvas, frame: &Frame<'_>) {
-        for cell in &self.surface.cells {
+        for cell in &self.context.panel.rows {
             self.draw_background(canvas, frame, cell);
         }
         for edge in self.break_even_edges() {
@@ -66,8 +66,8 @@ impl Content for Cells<'_> {
         }
         let format = self.format(frame.category_width());
         let style = TextStyle::new(format.size, HPos::Center, VPos::Center);
-        for cell in &self.surface.cells {
-            let centre = frame.position(cell.x as f64, cell.y as f64);
+        for cell in &self.context.panel.rows {
+            let centre = frame.position(cell.position as f64, cell.y_position() as f64);
             canvas.annotate_point(centre);
             canvas.text(&format.text(cell), centre, style);
         }
@@ -75,13 +75,13 @@ impl Content for Cells<'_> {
 }
 
 impl Cells<'_> {
-    fn draw_background(&self, canvas: &mut Canvas, frame: &Frame<'_>, cell: &Cell) {
-        let log_ratio = cell.ratio.value().ln();
+    fn draw_background(&self, canvas: &mut Canvas, frame: &Frame<'_>, cell: &Row) {
+        let log_ratio = cell.y.value().ln();
         let advantage = if self.is_less_better { -log_ratio } else { log_ratio };
         let strength = (advantage / SATURATION_RATIO.ln()).clamp(-1.0, 1.0);
         let colour = if strength > 0.0 { SERIES_COLOUR } else { BASELINE_COLOUR };
-        let x = cell.x as f64;
-        let y = cell.y as f64;
+        let x = cell.position as f64;
+        let y = cell.y_position() as f64;
         let rect =
             Rect::from_corners(frame.position(x - 0.5, y - 0.5), frame.position(x + 0.5, y + 0.5));
         if !is_within_noise(cell) {
@@ -97,18 +97,21 @@ impl Cells<'_> {
     fn break_even_edges(&self) -> Vec<[[f64; 2]; 2]> {
         let is_published = self.context.panel.is_published();
         let mut edges = Vec::new();
-        for cell in &self.surface.cells {
+        for cell in &self.context.panel.rows {
             let Some(own) = side(cell, is_published) else { continue };
             let is_opposite = |x, y| {
-                let other = self.surface.cell(x, y).and_then(|other| side(other, is_published));
+                let mut cells = self.context.panel.rows.iter();
+                let other = cells
+                    .find(|other| other.position == x && other.y_position() == y)
+                    .and_then(|other| side(other, is_published));
                 other.is_some_and(|other| other != own)
             };
-            let right = cell.x as f64 + 0.5;
-            let top = cell.y as f64 + 0.5;
-            if is_opposite(cell.x + 1, cell.y) {
+            let right = cell.position as f64 + 0.5;
+            let top = cell.y_position() as f64 + 0.5;
+            if is_opposite(cell.position + 1, cell.y_position()) {
                 edges.push([[right, top - 1.0], [right, top]]);
             }
-            if is_opposite(cell.x, cell.y + 1) {
+            if is_opposite(cell.position, cell.y_position() + 1) {
                 edges.push([[right - 1.0, top], [right, top]]);
             }
         }
@@ -117,13 +120,9 @@ impl Cells<'_> {
 
     /// The most explicit format in which the cells of all panels fit into `cell_width`.
     fn format(&self, cell_width: i32) -> RatioFormat {
-        let mut cells: Vec<&Cell> = Vec::new();
-        for panel in &self.context.figure.panels {
-            if let Plot::Surface(surface) = &panel.plot {
-                cells.extend(&surface.cells);
-            }
-        }
-        let ratios: Vec<f64> = cells.iter().map(|cell| cell.ratio.value()).collect();
+        let cells: Vec<&Row> =
+            self.context.figure.panels.iter().flat_map(|panel| &panel.rows).collect();
+        let ratios: Vec<f64> = cells.iter().map(|cell| cell.y.value()).collect();
         let decimals = ratio_decimals(&ratios);
         let widest = |format: &RatioFormat| {
             cells.iter().map(|cell| text_width(&format.text(cell), format.size)).fold(1, i32::max)
@@ -166,7 +165,7 @@ impl Cells<'_> {
             legend.push(entry(Sample::Area(SERIES_COLOUR.mix(0.3)), &texts.series_wins));
             legend.push(entry(Sample::HatchedArea(BASELINE_COLOUR.mix(0.3)), &texts.baseline_wins));
         }
-        if self.surface.cells.iter().any(is_within_noise) {
+        if self.context.panel.rows.iter().any(is_within_noise) {
             legend.push(entry(Sample::None, wording::WITHIN_NOISE));
         }
         let has_simulated = self.surface.xs.iter().any(|column| column.is_simulated);
@@ -182,21 +181,21 @@ impl Cells<'_> {
 
 impl RatioFormat {
     /// The ratio of a cell, in brackets if its interval includes 1.
-    fn text(&self, cell: &Cell) -> String {
+    fn text(&self, cell: &Row) -> String {
         let Self { decimals, suffix, .. } = *self;
-        let text = format!("{:.decimals$}{suffix}", cell.ratio.value());
+        let text = format!("{:.decimals$}{suffix}", cell.y.value());
         if is_within_noise(cell) { format!("({text})") } else { text }
     }
 }
 
-fn is_within_noise(cell: &Cell) -> bool {
-    cell.ratio.low.zip(cell.ratio.high).is_some_and(|(low, high)| (low..=high).contains(&1.0))
+fn is_within_noise(cell: &Row) -> bool {
+    cell.y.low.zip(cell.y.high).is_some_and(|(low, high)| (low..=high).contains(&1.0))
 }
 
 /// None unless the interval excludes 1. A published ratio has no interval, and is taken as stated.
-fn side(cell: &Cell, is_published: bool) -> Option<Side> {
-    let is_certain = is_published || cell.ratio.low.is_some() && !is_within_noise(cell);
-    is_certain.then_some(if cell.ratio.value() > 1.0 { Side::Above } else { Side::Below })
+fn side(cell: &Row, is_published: bool) -> Option<Side> {
+    let is_certain = is_published || cell.y.low.is_some() && !is_within_noise(cell);
+    is_certain.then_some(if cell.y.value() > 1.0 { Side::Above } else { Side::Below })
 }
 
 /// The colour of the cells in which the series is better.
@@ -209,14 +208,13 @@ const SATURATION_RATIO: f64 = 4.0;
 #[cfg(test)]
 mod tests {
     use super::*;
+    use crate::figures::Place;
     use distkv_experiment::stats::Estimate;
 
     #[test]
     fn only_an_interval_that_excludes_one_puts_a_cell_on_a_side() {
-        let cell = |median, low, high| Cell {
-            x: 0,
-            y: 0,
-            ratio: Estimate { median, low, high, trials: 3 },
+        let cell = |median, low, high| {
+            Row::new(0, Place::Cell(0), Estimate { median, low, high, trials: 3 })
         };
         assert_eq!(side(&cell(1.2, Some(1.1), Some(1.3)), false), Some(Side::Above));
         assert_eq!(side(&cell(0.8, Some(0.7), Some(0.9)), false), Some(Side::Below));

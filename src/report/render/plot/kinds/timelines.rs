@@ -1,7 +1,7 @@
 //! Timelines, with the bands of their intervals and their numbered events.
 
-use super::{LegendItem, PlotKind, value_and_interval};
-use crate::figures::{Event, Panel, Timeline, TimelinePoint, wording};
+use super::{PlotKind, value_and_interval};
+use crate::figures::{Event, Line, Panel, Row, Timelines, wording};
 use crate::render::plot::canvas::font::{NOTE_SIZE, text_width};
 use crate::render::plot::canvas::{Canvas, Dash, Position, TextStyle, to_units};
 use crate::render::plot::context::{PanelContext, StyledSeries};
@@ -14,19 +14,14 @@ use distkv_experiment::metric::Metric;
 use plotters::style::text_anchor::{HPos, VPos};
 use plotters::style::{Color as _, RGBColor};
 
-impl PlotKind for Vec<Timeline> {
-    fn legend_items<'a>(&'a self, panel: &'a Panel) -> Vec<LegendItem<'a>> {
-        self.iter().map(|line| LegendItem::Series(&panel.series[line.series])).collect()
-    }
-
-    fn y_values(&self, _panel: &Panel) -> Vec<f64> {
-        let points = self.iter().flat_map(|timeline| &timeline.points);
-        points.flat_map(|point| value_and_interval(&point.y)).collect()
+impl PlotKind for Timelines {
+    fn y_values(&self, panel: &Panel) -> Vec<f64> {
+        panel.rows.iter().flat_map(|point| value_and_interval(&point.y)).collect()
     }
 
     fn subplot<'a>(&'a self, context: &'a PanelContext<'a>) -> Subplot<'a> {
-        let x = time_axis(self, context);
-        let events = place_events(Timeline::most_events(self), &x, context.estimated_width);
+        let x = time_axis(context);
+        let events = place_events(self.most_events(), &x, context.estimated_width);
         Subplot {
             title: None,
             x,
@@ -34,7 +29,7 @@ impl PlotKind for Vec<Timeline> {
             legend: context.series.iter().map(|series| series.legend_entry(Sample::Line)).collect(),
             header_rows: events.iter().map(|event| event.row + 1).max().unwrap_or(0),
             content: Box::new(Curves {
-                timelines: self,
+                timelines: &context.lines,
                 series: &context.series,
                 events,
                 // An error share holds until the next known one: clients that wait try nothing.
@@ -45,7 +40,7 @@ impl PlotKind for Vec<Timeline> {
 }
 
 struct Curves<'a> {
-    timelines: &'a [Timeline],
+    timelines: &'a [Line<'a>],
     series: &'a [StyledSeries<'a>],
     events: Vec<EventMark>,
     as_steps: bool,
@@ -68,7 +63,7 @@ impl Content for Curves<'_> {
         if !self.as_steps {
             for (timeline, series) in self.timelines.iter().zip(self.series) {
                 canvas.start_series(series.index);
-                for run in contiguous_runs(&timeline.points) {
+                for run in contiguous_runs(timeline.rows) {
                     draw_band(canvas, frame, run, series.style);
                 }
             }
@@ -82,9 +77,9 @@ impl Content for Curves<'_> {
 
 impl Curves<'_> {
     fn draw_timeline(&self, canvas: &mut Canvas, frame: &Frame<'_>, line_index: usize) {
-        let points = &self.timelines[line_index].points;
+        let points = self.timelines[line_index].rows;
         let StyledSeries { index, style, .. } = self.series[line_index];
-        let position = |point: &TimelinePoint| frame.position(midpoint(point), point.y.value());
+        let position = |point: &Row| frame.position(midpoint(point), point.y.value());
 
         canvas.start_series(index);
         for point in points {
@@ -122,11 +117,11 @@ impl EventMark {
     }
 }
 
-fn time_axis(timelines: &[Timeline], context: &PanelContext<'_>) -> Axis {
-    let points = timelines.iter().flat_map(|timeline| &timeline.points);
+fn time_axis(context: &PanelContext<'_>) -> Axis {
+    let points = context.panel.rows.iter();
     let spec = &context.panel.style.x;
     let scale = if spec.range.is_none() && spec.scale.is_none() {
-        Scale::between(0.0, points.map(|point| point.to_seconds).fold(1.0, f64::max))
+        Scale::between(0.0, points.map(Row::x_end).fold(1.0, f64::max))
     } else {
         let times: Vec<f64> = points.map(midpoint).collect();
         Scale::new(&times, ScaleStart::Zero, spec)
@@ -157,18 +152,18 @@ fn place_events(events: &[Event], axis: &Axis, axis_width: i32) -> Vec<EventMark
 }
 
 /// A path that stays level from each interval to the next one, also across gaps.
-fn step_path(frame: &Frame<'_>, points: &[TimelinePoint]) -> Vec<Position> {
+fn step_path(frame: &Frame<'_>, points: &[Row]) -> Vec<Position> {
     let mut path = Vec::new();
     for (index, point) in points.iter().enumerate() {
-        let until = points.get(index + 1).map_or(point.to_seconds, |next| next.from_seconds);
-        path.push(frame.position(point.from_seconds, point.y.value()));
+        let until = points.get(index + 1).map_or(point.x_end(), |next| next.x);
+        path.push(frame.position(point.x, point.y.value()));
         path.push(frame.position(until, point.y.value()));
     }
     path
 }
 
 /// Draws the intervals of a run as a band, if all its points on the axis have one.
-fn draw_band(canvas: &mut Canvas, frame: &Frame<'_>, run: &[TimelinePoint], style: SeriesStyle) {
+fn draw_band(canvas: &mut Canvas, frame: &Frame<'_>, run: &[Row], style: SeriesStyle) {
     let mut outline = Vec::new();
     let mut upper_edge = Vec::new();
     for point in run.iter().filter(|point| frame.x.contains(midpoint(point))) {
@@ -183,12 +178,12 @@ fn draw_band(canvas: &mut Canvas, frame: &Frame<'_>, run: &[TimelinePoint], styl
 }
 
 /// The runs of adjacent points: a line is interrupted where an interval has no number.
-fn contiguous_runs(points: &[TimelinePoint]) -> impl Iterator<Item = &[TimelinePoint]> {
-    points.chunk_by(|point, next| next.from_seconds - point.to_seconds < 1e-6)
+fn contiguous_runs(points: &[Row]) -> impl Iterator<Item = &[Row]> {
+    points.chunk_by(|point, next| next.x - point.x_end() < 1e-6)
 }
 
-fn midpoint(point: &TimelinePoint) -> f64 {
-    f64::midpoint(point.from_seconds, point.to_seconds)
+fn midpoint(point: &Row) -> f64 {
+    f64::midpoint(point.x, point.x_end())
 }
 
 const EVENT_COLOUR: RGBColor = RGBColor(110, 110, 110);

@@ -2,7 +2,7 @@
 
 use super::values::{self, MAX_LIFT, SIDE_MARGIN, ValueLayout};
 use super::{PointPlot, point_fill};
-use crate::figures::{Line, Point};
+use crate::figures::{Line, Row};
 use crate::format::{LargerUnit, common_decimals, ratio_decimals};
 use crate::render::plot::canvas::font::{NOTE_SIZE, text_width};
 use crate::render::plot::canvas::{Canvas, Position, Rect, to_units};
@@ -33,7 +33,7 @@ pub(super) fn subplot(plot: PointPlot<'_>, y: Axis) -> Subplot<'_> {
 fn legend(plot: PointPlot<'_>) -> Vec<LegendEntry> {
     let context = plot.context;
     // Systems that are named on the axis need no legend.
-    if plot.points.lines.len() == 1 && context.is_only_panel() && context.has_systems_on_x() {
+    if plot.context.lines.len() == 1 && context.is_only_panel() && context.has_systems_on_x() {
         return Vec::new();
     }
     let mut legend = Vec::new();
@@ -61,7 +61,7 @@ struct Bars<'a> {
 
 /// A bar at its place on the canvas.
 struct PlacedBar<'a> {
-    point: &'a Point,
+    point: &'a Row,
     /// The index of its series in the figure.
     series: usize,
     style: SeriesStyle,
@@ -72,16 +72,17 @@ struct PlacedBar<'a> {
 impl<'a> Bars<'a> {
     fn new(plot: PointPlot<'a>, y: &Axis) -> Self {
         let points = plot.points;
-        let group_sizes = points.all().map(|point| bar_count_at(&points.lines, point.position));
+        let group_sizes =
+            plot.rows().map(|point| bar_count_at(&plot.context.lines, point.position));
         let bar_width = GROUP_WIDTH / group_sizes.fold(1.0, f64::max);
         let format = ValueFormat::new(plot);
-        let widths = points.all().map(|point| text_width(&format.text(point), NOTE_SIZE));
+        let widths = plot.rows().map(|point| text_width(&format.text(point), NOTE_SIZE));
         let label_width = widths.max().unwrap_or(0);
 
         let category_count = points.categories().map_or(1, <[usize]>::len).max(1) as f64;
         let bar_units =
             to_units(f64::from(plot.context.estimated_width) * bar_width / category_count);
-        let highest = points.all().map(|point| {
+        let highest = plot.rows().map(|point| {
             let bounds = points.bounds.iter().filter_map(|bound| bound.y_at(point.position));
             let top = bounds.chain(point.y.high).fold(point.y.value(), f64::max);
             let limit = y.scale.fraction(point.y.value()) + f64::from(MAX_LIFT) / LOW_PANEL_HEIGHT;
@@ -95,10 +96,10 @@ impl<'a> Bars<'a> {
 
     fn place(&self, frame: &Frame<'_>) -> Vec<PlacedBar<'a>> {
         let context = self.plot.context;
-        let lines = &self.plot.points.lines;
+        let lines = &self.plot.context.lines;
         let mut bars = Vec::new();
         for (line_index, (line, series)) in lines.iter().zip(&context.series).enumerate() {
-            for point in &line.points {
+            for point in line.rows {
                 // The bars of a category are centred on it, whichever series it lacks.
                 let bars_before = bar_count_at(&lines[..line_index], point.position);
                 let offset = bars_before - bar_count_at(lines, point.position) / 2.0;
@@ -189,8 +190,8 @@ impl PlacedBar<'_> {
     }
 }
 
-fn bar_count_at(lines: &[Line], position: usize) -> f64 {
-    let points = lines.iter().flat_map(|line| &line.points);
+fn bar_count_at(lines: &[Line<'_>], position: usize) -> f64 {
+    let points = lines.iter().flat_map(|line| line.rows);
     points.filter(|point| point.position == position).count() as f64
 }
 
@@ -205,13 +206,13 @@ impl ValueFormat {
         let panel = plot.context.panel;
         let larger_unit = LargerUnit::for_amount(panel.y_quantity().unit, plot.context.max_y);
         let divisor = larger_unit.map_or(1.0, |unit| unit.factor);
-        let values: Vec<f64> = plot.points.all().map(|point| point.y.value() / divisor).collect();
+        let values: Vec<f64> = plot.rows().map(|point| point.y.value() / divisor).collect();
         let decimals =
             if panel.style.ratio { ratio_decimals(&values) } else { common_decimals(&values) };
         Self { divisor, decimals }
     }
 
-    fn text(&self, point: &Point) -> String {
+    fn text(&self, point: &Row) -> String {
         let value = point.y.value() / self.divisor;
         format!("{}{value:.decimals$}", point.bounded().sign(), decimals = self.decimals)
     }

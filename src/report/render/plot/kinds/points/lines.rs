@@ -1,7 +1,7 @@
 //! Points as markers, which lines join if x is a number.
 
 use super::{PointPlot, point_fill};
-use crate::figures::Point;
+use crate::figures::Row;
 use crate::render::plot::canvas::{Canvas, Position};
 use crate::render::plot::marks;
 use crate::render::plot::sheet::{Axis, Content, Frame, Sample, Subplot};
@@ -35,7 +35,7 @@ impl Content for Lines<'_> {
         self.plot.draw_bounds(canvas, frame, 0.35);
         let markers = self.markers(frame);
         self.draw_error_bars(canvas, frame, &markers);
-        for line_index in 0..self.plot.points.lines.len() {
+        for line_index in 0..self.plot.context.lines.len() {
             self.draw_series(canvas, frame, line_index, &markers);
         }
         canvas.end_series();
@@ -45,7 +45,7 @@ impl Content for Lines<'_> {
 /// The place of a point on the canvas.
 struct Marker<'a> {
     line_index: usize,
-    point: &'a Point,
+    point: &'a Row,
     position: Position,
     /// Its size as a percentage of the usual one.
     percent: i32,
@@ -85,7 +85,7 @@ impl<'a> Lines<'a> {
         let series = self.plot.context.series[line_index];
         canvas.start_series(series.index);
         if self.is_joined {
-            let points = self.plot.points.lines[line_index].points.iter();
+            let points = self.plot.context.lines[line_index].rows.iter();
             let path: Vec<_> =
                 points.map(|point| frame.position(point.x, point.y.value())).collect();
             frame.draw_line(canvas, &path, series.style);
@@ -107,10 +107,10 @@ impl<'a> Lines<'a> {
         canvas: &mut Canvas,
         frame: &Frame<'_>,
         line_index: usize,
-        point: &Point,
+        point: &Row,
     ) {
         let context = self.plot.context;
-        let series = &context.panel.series[self.plot.points.lines[line_index].series];
+        let series = &context.panel.series[point.series];
         let Some(throughput) = context.figure.throughput_at(series, point) else { return };
         let Some((low, high)) = throughput.low.zip(throughput.high) else { return };
         let style = context.series[line_index].style.colour.stroke_width(9);
@@ -124,8 +124,8 @@ impl<'a> Lines<'a> {
     /// The markers of all points, in their order. On a numeric axis each stands at its exact x.
     fn markers(&self, frame: &Frame<'_>) -> Vec<Marker<'a>> {
         let mut markers = Vec::new();
-        for (line_index, line) in self.plot.points.lines.iter().enumerate() {
-            for point in &line.points {
+        for (line_index, line) in self.plot.context.lines.iter().enumerate() {
+            for point in line.rows {
                 let mut position = frame.position(point.x, point.y.value());
                 if !self.is_joined {
                     position.x += self.offset_in_category(frame, line_index, point);
@@ -138,14 +138,14 @@ impl<'a> Lines<'a> {
     }
 
     /// The systems of a category stand side by side. A published number stands in line with ours.
-    fn offset_in_category(&self, frame: &Frame<'_>, line_index: usize, point: &Point) -> i32 {
+    fn offset_in_category(&self, frame: &Frame<'_>, line_index: usize, point: &Row) -> i32 {
         let place = |index: usize| {
             let style = self.plot.context.series[index].style;
             (style.colour, style.marker, style.open_half)
         };
         let mut places = Vec::new();
-        for (index, line) in self.plot.points.lines.iter().enumerate() {
-            if line.point_at(point.position).is_some() && !places.contains(&place(index)) {
+        for (index, line) in self.plot.context.lines.iter().enumerate() {
+            if line.row_at(point.position).is_some() && !places.contains(&place(index)) {
                 places.push(place(index));
             }
         }
@@ -179,11 +179,11 @@ const MIN_DISTANCE: i32 = 20;
 #[cfg(test)]
 mod tests {
     use super::*;
-    use crate::figures::published::exactly;
+    use crate::figures::{Place, exactly};
 
     #[test]
     fn a_hidden_marker_grows_and_keeps_its_place() {
-        let point = Point::new(0, 1.0, exactly(1.0), Vec::new());
+        let point = Row::new(0, Place::Point, exactly(1.0));
         let mut markers = [(0, 500), (1, 505), (2, 800)].map(|(line_index, y)| Marker {
             line_index,
             point: &point,

@@ -5,8 +5,8 @@ mod bars;
 mod lines;
 mod values;
 
-use super::{LegendItem, PlotKind, value_and_interval};
-use crate::figures::{Panel, Point, Points, XKind, wording};
+use super::{PlotKind, value_and_interval};
+use crate::figures::{Panel, Points, Row, XKind, wording};
 use crate::names::plain_value;
 use crate::render::plot::canvas::font::NOTE_SIZE;
 use crate::render::plot::canvas::{Canvas, Position, TextStyle};
@@ -23,13 +23,9 @@ use plotters::style::text_anchor::{HPos, VPos};
 use plotters::style::{BLACK, Color as _};
 
 impl PlotKind for Points {
-    fn legend_items<'a>(&'a self, panel: &'a Panel) -> Vec<LegendItem<'a>> {
-        self.lines.iter().map(|line| LegendItem::Series(&panel.series[line.series])).collect()
-    }
-
-    fn shared_x_values(&self) -> Vec<f64> {
+    fn shared_x_values(&self, panel: &Panel) -> Vec<f64> {
         match self.x_kind {
-            XKind::Percentile => self.all().map(|point| point.x).collect(),
+            XKind::Percentile => panel.rows.iter().map(|point| point.x).collect(),
             XKind::Number | XKind::Category(_) | XKind::Throughput => Vec::new(),
         }
     }
@@ -38,11 +34,11 @@ impl PlotKind for Points {
         // What lies beyond a given range of x takes no room on y.
         let is_shown =
             |x: f64| self.x_kind != XKind::Number || overlaps_range(&[x], &panel.style.x);
-        let shown = self.all().filter(|point| is_shown(point.x));
+        let shown = panel.rows.iter().filter(|point| is_shown(point.x));
         let mut values: Vec<f64> = shown.clone().map(|point| point.y.value()).collect();
         let min = values.iter().copied().fold(f64::INFINITY, f64::min);
         let max = values.iter().copied().fold(0.0, f64::max);
-        let reach = self.interval_reach();
+        let reach = panel.interval_reach();
         let interval_ends = shown.flat_map(|point| value_and_interval(&point.y));
         values.extend(interval_ends.filter(|end| reach.contains(end)));
         // A line that runs far away from all points would flatten them, so it is clipped.
@@ -54,7 +50,7 @@ impl PlotKind for Points {
             values.extend(ys.filter(|y| is_out_of_reach || !is_clipped(y)));
         }
         if values.is_empty() {
-            values.extend(self.all().map(|point| point.y.value()));
+            values.extend(panel.rows.iter().map(|point| point.y.value()));
         }
         // A ratio is compared with 1, so the axis includes 1.
         if panel.style.ratio {
@@ -82,6 +78,10 @@ struct PointPlot<'a> {
 }
 
 impl<'a> PointPlot<'a> {
+    fn rows(&self) -> std::slice::Iter<'a, Row> {
+        self.context.panel.rows.iter()
+    }
+
     fn x_axis(&self) -> Axis {
         let spec = &self.context.panel.style.x;
         match &self.points.x_kind {
@@ -90,11 +90,11 @@ impl<'a> PointPlot<'a> {
             XKind::Percentile => {
                 let spec = AxisSpec { scale: Some(ScaleKind::Log), ..spec.clone() };
                 // A short axis has room for all its percentiles.
-                let is_short = self.points.all().all(|point| (2.0..=200.1).contains(&point.x));
+                let is_short = self.rows().all(|point| (2.0..=200.1).contains(&point.x));
                 self.measured_x_axis(&spec, if is_short { |_| true } else { is_median_or_nines })
             }
             XKind::Throughput => {
-                let throughputs: Vec<f64> = self.points.all().map(|point| point.x).collect();
+                let throughputs: Vec<f64> = self.rows().map(|point| point.x).collect();
                 let scale = Scale::linear(&throughputs, ScaleStart::Zero);
                 Axis::with_unit(
                     scale,
@@ -108,7 +108,7 @@ impl<'a> PointPlot<'a> {
 
     /// A numeric axis with a tick at every measured x for which `has_tick` is true.
     fn measured_x_axis(&self, spec: &AxisSpec, has_tick: fn(f64) -> bool) -> Axis {
-        let mut points: Vec<&Point> = self.points.all().collect();
+        let mut points: Vec<&Row> = self.rows().collect();
         points.sort_by(|left, right| left.x.total_cmp(&right.x));
         points.dedup_by_key(|point| point.x.to_bits());
         let mut values: Vec<f64> = points.iter().map(|point| point.x).collect();
@@ -120,7 +120,7 @@ impl<'a> PointPlot<'a> {
         };
 
         let x_axis = &self.context.panel.x_axis;
-        let tick_label = |point: &Point| match self.points.x_kind {
+        let tick_label = |point: &Row| match self.points.x_kind {
             XKind::Percentile => plain_value(&x_axis.values[point.position].value),
             XKind::Number | XKind::Category(_) | XKind::Throughput => x_axis.tick(point.position),
         };
@@ -140,9 +140,9 @@ impl<'a> PointPlot<'a> {
     /// The series that are at least partly within the axes.
     fn visible_series(&self) -> Vec<&'a StyledSeries<'a>> {
         let mut visible = Vec::new();
-        for (line, series) in self.points.lines.iter().zip(&self.context.series) {
-            let xs: Vec<f64> = line.points.iter().map(|point| point.x).collect();
-            let mut ys: Vec<f64> = line.points.iter().map(|point| point.y.value()).collect();
+        for (line, series) in self.context.lines.iter().zip(&self.context.series) {
+            let xs: Vec<f64> = line.rows.iter().map(|point| point.x).collect();
+            let mut ys: Vec<f64> = line.rows.iter().map(|point| point.y.value()).collect();
             // A bar reaches down to 0.
             if self.points.as_bars {
                 ys.push(0.0);
@@ -177,7 +177,7 @@ impl<'a> PointPlot<'a> {
     /// True if several intervals, and at least a quarter of all, span more than a quarter of the
     /// frame's height.
     fn has_wide_intervals(&self, frame: &Frame<'_>) -> bool {
-        let intervals = self.points.all().filter_map(|point| point.y.low.zip(point.y.high));
+        let intervals = self.rows().filter_map(|point| point.y.low.zip(point.y.high));
         let heights = intervals.map(|(low, high)| frame.y_at(low) - frame.y_at(high));
         let wide_count = heights.clone().filter(|height| 4 * height > frame.rect.height()).count();
         wide_count >= 3 && 4 * wide_count >= heights.count()
@@ -186,7 +186,7 @@ impl<'a> PointPlot<'a> {
     /// Says which side is better, and that the numbers are not measured if so.
     fn hint(&self) -> Option<&'static str> {
         let PanelContext { figure, panel, .. } = self.context;
-        if self.points.all().all(|point| point.has(Note::CALCULATED)) {
+        if self.rows().all(|point| point.has(Note::CALCULATED)) {
             Some(wording::CALCULATED)
         } else if self.points.x_kind == XKind::Throughput {
             Some(wording::LOWER_RIGHT_IS_BETTER)
@@ -240,8 +240,8 @@ impl<'a> PointPlot<'a> {
     }
 }
 
-fn point_fill(point: &Point, style: SeriesStyle) -> Fill {
-    if point.is_hollow { Fill::Hollow } else { Fill::for_series(style) }
+fn point_fill(point: &Row, style: SeriesStyle) -> Fill {
+    if point.is_hollow() { Fill::Hollow } else { Fill::for_series(style) }
 }
 
 /// True for the x of the percentiles that have a tick: 50, and 0, 90, 99, 99.9 and so on.

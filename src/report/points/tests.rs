@@ -1,15 +1,10 @@
-//! Tests of the summaries of points.
+//! Tests of the table of points.
 
 use super::latency::Bucket;
 use super::*;
+use crate::trials::Note;
 use distkv_experiment::sample::sample;
 use distkv_experiment::{Parameters, TrialResult};
-
-fn summaries(trials: &[Trial]) -> Vec<PointSummary<'_>> {
-    let experiment = Experiment::parse("x.toml", "id = 'X'\naxes.clients = [8]").unwrap();
-    let trials: Vec<&Trial> = trials.iter().collect();
-    PointSummary::for_experiment(&experiment, &trials)
-}
 
 fn result(repeat: u32, us: u64) -> TrialResult {
     sample("X", repeat, Parameters::default(), us)
@@ -31,16 +26,17 @@ fn only_valid_trials_count() {
     results[1].phases[1].timeouts = 200;
     results[2].invalid_reasons.push("late".to_owned());
     let trials = Trial::from_results(&results);
-    let [point] = &summaries(&trials)[..] else { panic!("all trials have one configuration") };
+    let table = PointTable::new(&trials);
+    let [point] = table.of("X")[..] else { panic!("all trials have one configuration") };
 
     assert_eq!(point.trials.len(), 2);
-    assert_eq!(point.invalid_count, 1);
-    assert_eq!(point.trial_costs.len(), 2);
+    assert_eq!(point.invalid.len(), 1);
+    assert_eq!(point.trial_costs().len(), 2);
     let expected = Operations { succeeded: 2000, failed: 500, timed_out: 200, not_started: 0 };
-    assert_eq!(point.operations, Some(expected));
-    assert!(point.has_unserved_operations && point.has_note(Note::ERRORS));
-    assert_eq!(point.storage.basis, Some(StorageBasis::RecordsAfterLoad));
-    let puts = &point.pooled_latencies["put"];
+    assert_eq!(Operations::from_trials(&point.trials), Some(expected));
+    assert!(point.has_unserved_operations() && point.has_note(Note::ERRORS));
+    assert_eq!(point.storage().basis, Some(StorageBasis::RecordsAfterLoad));
+    let puts = PooledLatency::new(point, "put").unwrap();
     assert_eq!(puts.histogram.values().sum::<u64>(), puts.count);
     assert!(puts.histogram.keys().all(|bucket| bucket.up_to_us < 50_000), "{puts:?}");
 }
@@ -50,9 +46,18 @@ fn a_point_without_a_valid_trial_has_parameters_but_no_numbers() {
     let mut invalid = result(0, 900);
     invalid.invalid_reasons.push("late".to_owned());
     let trials = [Trial::new(invalid)];
-    let point = &summaries(&trials)[0];
-    assert_eq!(point.invalid_count, 1);
+    let point = Point::new(&trials);
+    assert_eq!(point.invalid.len(), 1);
     assert_eq!(point.parameters(), trials[0].parameters());
-    assert!(point.throughput.is_none() && point.operations.is_none() && point.cost.is_none());
-    assert!(point.storage.overhead.is_none() && point.pooled_latencies.is_empty());
+    assert!(point.throughput().is_none() && point.cost().is_none());
+    assert!(point.storage().overhead.is_none() && PooledLatency::new(&point, "put").is_none());
+}
+
+#[test]
+fn the_numbers_of_a_point_do_not_depend_on_the_order_of_its_files() {
+    let results = [900, 2000, 1300, 1700].into_iter().zip(0..);
+    let trials: Vec<Trial> = results.map(|(us, repeat)| Trial::new(result(repeat, us))).collect();
+    let [forwards, backwards] = [Point::new(&trials), Point::new(trials.iter().rev())];
+    assert!(backwards.trials.iter().map(|trial| trial.repeat()).eq(0..4));
+    assert_eq!(forwards.throughput(), backwards.throughput());
 }

@@ -1,6 +1,7 @@
 //! The storage overhead of a point, and how it was measured.
 
-use crate::trials::{Trial, TrialGroup};
+use super::Point;
+use crate::trials::Trial;
 use distkv_experiment::DISTKV;
 use distkv_experiment::metric::Metric;
 use distkv_experiment::quantity::{PASSING_RECORD_BYTES, RECORDS_PASSING_PEAK};
@@ -29,17 +30,17 @@ pub enum StorageBasis {
 }
 
 impl Storage {
-    pub(super) fn from_trials(trials: &TrialGroup<'_>) -> Self {
-        let Some(first) = trials.first() else { return Self::default() };
+    pub(super) fn new(point: &Point<'_>) -> Self {
+        let Some(first) = point.trials.first() else { return Self::default() };
         let basis = StorageBasis::from_trial(first);
         let metric = basis.metric();
-        let transient_overhead = if trials.iter().any(|trial| had_surplus_shards(trial)) {
-            trials.estimate(&Metric::Quantity(RECORDS_PASSING_PEAK.to_owned()))
+        let transient_overhead = if point.trials.iter().any(|trial| had_surplus_shards(trial)) {
+            point.estimate(&Metric::Quantity(RECORDS_PASSING_PEAK.to_owned()))
         } else {
             None
         };
         Self {
-            overhead: trials.estimate(&metric).filter(|overhead| overhead.value() > 0.0),
+            overhead: point.estimate(&metric).filter(|overhead| overhead.value() > 0.0),
             basis: Some(basis),
             is_before_failures: basis == StorageBasis::RecordsAfterLoad
                 && first.is_measured_before_failures(&metric),

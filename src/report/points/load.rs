@@ -1,9 +1,10 @@
-//! How a point behaves under load: the outcomes of its operations, its peak and its load curve.
+//! How a point behaves under load: the outcomes of its operations, and its peak.
 
-use super::Percentiles;
-use crate::trials::{Note, Trial, TrialGroup, peak_metric};
+use super::Point;
+use super::point::notes_of;
+use crate::trials::{Note, Trial, peak_metric};
 use distkv_experiment::metric::Metric;
-use distkv_experiment::quantity::ALL_KINDS;
+use distkv_experiment::quantity::PEAK_CLIENTS_COUNT;
 use distkv_experiment::stats::Estimate;
 
 /// The outcomes of the operations of all trials together.
@@ -23,7 +24,7 @@ pub struct Peak {
     pub throughput: Estimate,
     /// The median over the trials.
     pub clients: Option<f64>,
-    /// True if the harness, and not the store, has limited it.
+    /// True if the harness, and not the store, has limited it in at least half of the trials.
     pub is_lower_bound: bool,
     pub operations: Option<Operations>,
     pub notes: Vec<Note>,
@@ -38,23 +39,9 @@ pub enum HarnessLimit {
     Clients,
 }
 
-/// One number of clients on a load curve.
-#[derive(Clone, Debug)]
-pub struct LoadStep {
-    pub clients: u32,
-    pub records: u64,
-    pub ops_per_s: f64,
-    /// The mean latency of all kinds of operation together.
-    pub mean_ms: Option<f64>,
-    /// These are of all kinds together, too.
-    pub percentiles: Percentiles,
-    pub operations: Option<Operations>,
-    pub notes: Vec<Note>,
-}
-
 impl Operations {
     /// None unless the `trials` have put a store under load.
-    pub(super) fn from_trials(trials: &[&Trial]) -> Option<Self> {
+    pub fn from_trials(trials: &[&Trial]) -> Option<Self> {
         let loaded = trials.iter().filter(|trial| trial.measure(&Metric::Throughput).is_some());
         let mut total: Option<Self> = None;
         for run in loaded.filter_map(|trial| trial.run()) {
@@ -74,16 +61,25 @@ impl Operations {
 }
 
 impl Peak {
-    pub(super) fn from_trials(trials: &TrialGroup<'_>) -> Option<Self> {
+    pub(super) fn new(point: &Point<'_>) -> Option<Self> {
         let metric = peak_metric();
-        let throughput = trials.estimate(&metric)?;
-        let at_peak: Vec<&Trial> = trials.iter().filter_map(|trial| trial.at_peak()).collect();
+        let throughput = point.estimate(&metric)?;
+        let trials = || point.trials.iter();
+        let at_peak: Vec<&Trial> = trials().filter_map(|trial| trial.at_peak()).collect();
+        let limited = trials().filter(|trial| trial.is_peak_lower_bound()).count();
+        let is_lower_bound = limited > 0 && 2 * limited >= at_peak.len();
+        let mut notes = notes_of(&trials().map(|trial| trial.during(&metric)).collect::<Vec<_>>());
+        if is_lower_bound {
+            notes.insert(0, Note::LOWER_BOUND);
+        }
+        let mut clients = point.measurements(&Metric::Quantity(PEAK_CLIENTS_COUNT.to_owned()));
+        clients.sort_by(f64::total_cmp);
         Some(Self {
             throughput,
-            clients: trials.peak_clients(),
-            is_lower_bound: trials.is_lower_bound(&metric),
+            clients: clients.get(clients.len() / 2).copied(),
+            is_lower_bound,
             operations: Operations::from_trials(&at_peak),
-            notes: trials.notes_during(&metric),
+            notes,
         })
     }
 
@@ -94,23 +90,6 @@ impl Peak {
         }
         let (_, limit) = HARNESS_LIMITS.iter().find(|(note, _)| self.notes.contains(note))?;
         Some(*limit)
-    }
-}
-
-impl LoadStep {
-    /// Each of the `trials` has this step as its run.
-    pub(super) fn from_trials(trials: &TrialGroup<'_>) -> Option<Self> {
-        let parameters = trials.first()?.parameters();
-        let mean_latency = trials.estimate(&Metric::Quantity(format!("{ALL_KINDS}_mean")));
-        Some(Self {
-            clients: parameters.clients,
-            records: parameters.records,
-            ops_per_s: trials.estimate(&Metric::Throughput)?.value(),
-            mean_ms: mean_latency.map(|latency| latency.value()),
-            percentiles: Percentiles::from_trials(trials, ALL_KINDS),
-            operations: Operations::from_trials(trials),
-            notes: trials.notes(),
-        })
     }
 }
 

@@ -1,10 +1,11 @@
 //! The contrasts of a table of configurations, from paired trials.
 
-use super::{Contrast, Contrasts, Load, OfferedLoad, Quantity, Ratio};
-use crate::analysis::caveat::Weakness;
+use super::{Contrasts, Load, OfferedLoad, Quantity};
+use crate::analysis::comparison::{Comparison, Outcome};
 use crate::analysis::configurations::{Configurations, Row};
 use crate::analysis::dataset::Condition;
-use crate::analysis::point::PointSummary;
+use crate::comparisons::Weakness;
+use crate::points::Point;
 use crate::trials::{Note, peak_metric};
 use distkv_experiment::metric::Metric;
 use distkv_experiment::quantity::{ALL_KINDS, GET, OPERATION_KINDS, PUT};
@@ -12,7 +13,7 @@ use distkv_experiment::quantity::{ALL_KINDS, GET, OPERATION_KINDS, PUT};
 const OFFERED_LOAD: &str = "offered_ops_per_s";
 
 impl Contrasts {
-    pub fn from_rows(configurations: &Configurations<'_>) -> Self {
+    pub fn from_configurations(configurations: &Configurations<'_>) -> Self {
         let rows = &configurations.rows;
         let has_one_system = rows.iter().all(|row| row.identity == rows[0].identity);
         let common = Self {
@@ -37,37 +38,49 @@ impl Contrasts {
     }
 }
 
-fn contrasts(configurations: &Configurations<'_>, metric: &Metric) -> Vec<Contrast> {
+fn contrasts(configurations: &Configurations<'_>, metric: &Metric) -> Vec<Comparison> {
     let rows = &configurations.rows;
     let mut pairs: Vec<[&Row<'_>; 2]> = Vec::new();
-    let mut contrasts: Vec<Contrast> = Vec::new();
+    let mut contrasts: Vec<Comparison> = Vec::new();
     for index in configurations.order_by_scenario() {
         let row = &rows[index];
-        let Some(speedup) = configurations.ratio_to_reference(row, metric) else { continue };
-        let reference = &rows[speedup.baseline];
+        let Some(reference) = row.reference.map(|index| &rows[index]) else { continue };
+        let Some(outcome) = outcome(configurations, row, reference, metric) else { continue };
         let known = pairs.iter().position(|[subject, baseline]| {
             subject.identity == row.identity && baseline.identity == reference.identity
         });
         let position = known.unwrap_or(pairs.len());
         if known.is_none() {
             pairs.push([row, reference]);
-            contrasts.push(Contrast {
+            contrasts.push(Comparison {
                 subject: row.short_name.clone(),
                 reference: reference.short_name.clone(),
-                ratios: Vec::new(),
+                outcomes: Vec::new(),
+                is_along_x: false,
                 weakness: None,
             });
         }
         let contrast = &mut contrasts[position];
-        contrast.ratios.push(Ratio {
-            conditions: configurations.scenario(row),
-            estimate: speedup.ratio,
-            bounded: speedup.bounded,
-        });
+        contrast.outcomes.push(outcome);
         let weakness = Weakness::new(row.point.parameters(), reference.point.parameters());
         contrast.weakness = contrast.weakness.or(weakness);
     }
     contrasts
+}
+
+fn outcome(
+    configurations: &Configurations<'_>,
+    row: &Row<'_>,
+    reference: &Row<'_>,
+    metric: &Metric,
+) -> Option<Outcome> {
+    Some(Outcome {
+        conditions: configurations.scenario(row),
+        ratio: configurations.ratio_to_reference(row, metric)?,
+        value: row.point.estimate(metric)?.value(),
+        reference_value: reference.point.estimate(metric)?.value(),
+        is_less_better: metric.more_is_better() == Some(false),
+    })
 }
 
 fn offered_loads(configurations: &Configurations<'_>) -> Vec<OfferedLoad> {
@@ -88,7 +101,7 @@ fn offered_loads(configurations: &Configurations<'_>) -> Vec<OfferedLoad> {
         if known.is_none() {
             loads.push(OfferedLoad { conditions, sustaining: Vec::new(), overloaded: Vec::new() });
         }
-        if row.point.has_unserved_operations || row.point.has_note(Note::BEHIND) {
+        if row.point.has_unserved_operations() || row.point.has_note(Note::BEHIND) {
             loads[position].overloaded.push(row.short_name.clone());
         } else {
             loads[position].sustaining.push(row.short_name.clone());
@@ -98,7 +111,7 @@ fn offered_loads(configurations: &Configurations<'_>) -> Vec<OfferedLoad> {
 }
 
 fn load(configurations: &Configurations<'_>) -> Load {
-    let has_only = |point: &PointSummary<'_>, only: &str| {
+    let has_only = |point: &Point<'_>, only: &str| {
         OPERATION_KINDS.iter().all(|kind| point.has_operations(kind) == (*kind == only))
     };
     if configurations.points().all(|point| has_only(point, PUT)) {

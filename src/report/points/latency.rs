@@ -1,6 +1,6 @@
 //! The latencies of a point: estimated over its trials, and pooled from their histograms.
 
-use crate::trials::TrialGroup;
+use super::Point;
 use distkv_experiment::metric::{Metric, Statistic};
 use std::collections::BTreeMap;
 
@@ -34,17 +34,24 @@ pub struct Bucket {
     pub up_to_us: u64,
 }
 
-impl Percentiles {
-    pub(super) fn from_trials(trials: &TrialGroup<'_>, kind: &str) -> Self {
-        let estimate = |percent| Some(trials.estimate(&Metric::percentile(kind, percent))?.value());
-        Self { p50_ms: estimate(50.0), p99_ms: estimate(99.0) }
+impl Point<'_> {
+    /// The latencies of one kind of operation, or of all kinds.
+    pub fn percentiles(&self, kind: &str) -> Percentiles {
+        let estimate = |percent| Some(self.estimate(&Metric::percentile(kind, percent))?.value());
+        Percentiles { p50_ms: estimate(50.0), p99_ms: estimate(99.0) }
+    }
+
+    /// True if its load had operations of this kind.
+    pub fn has_operations(&self, kind: &str) -> bool {
+        self.trials.iter().any(|trial| trial.operation_count(kind) > 0)
     }
 }
 
 impl PooledLatency {
     /// None if the trials had no operation of this kind.
-    pub(super) fn from_trials(trials: &TrialGroup<'_>, kind: &str) -> Option<Self> {
-        let pooled = trials
+    pub fn new(point: &Point<'_>, kind: &str) -> Option<Self> {
+        let pooled = point
+            .trials
             .iter()
             .filter_map(|trial| trial.result().latencies(kind))
             .reduce(|sum, histogram| sum + histogram)?;
