@@ -4,6 +4,7 @@
 //! absolute numbers do.
 
 use super::predictions::{Claims, Decided, Evidence, Prediction};
+use crate::points::PointTable;
 use crate::statistics::paired::PAIRS_MIN;
 use crate::trials::{ParameterValues, Trial};
 use serde::Serialize;
@@ -91,10 +92,10 @@ pub fn compare(first: &ComparedRun, second: &ComparedRun, tolerance: f64) -> Vec
 impl Setups {
     /// The setups of those claims of which `trials` has every point.
     pub fn new(claims: &Claims, trials: &[Trial]) -> Self {
-        let trials: Vec<&Trial> = trials.iter().collect();
+        let table = PointTable::new(trials);
         let mut setups = BTreeMap::new();
         for claim in &claims.claims {
-            let evidence = Evidence::new(claim, &trials);
+            let evidence = Evidence::new(claim, &table);
             if evidence.has_all_points(claim) {
                 setups.insert(claim.name.clone(), evidence.points.into_iter().map(setup).collect());
             }

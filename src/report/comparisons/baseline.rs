@@ -298,13 +298,20 @@ mod tests {
     use distkv_experiment::sample::sample;
     use serde_json::json;
 
+    /// Calls `search` with a point for each of `values`.
+    fn with_points<T>(values: &[Value], search: impl Fn(&[&Point<'_>]) -> T) -> T {
+        let parameters =
+            values.iter().map(|values| serde_json::from_value(values.clone()).unwrap());
+        let trials: Vec<Trial> =
+            parameters.map(|parameters| Trial::new(sample("X", 0, parameters, 900))).collect();
+        let points: Vec<Point<'_>> = trials.iter().map(|trial| Point::new([trial])).collect();
+        search(&points.iter().collect::<Vec<_>>())
+    }
+
     /// Searches the `candidates` for the baseline of a point with these `values`.
     fn found(name: &str, shown: &[&str], values: Value, candidates: &[Value]) -> Search {
-        let trial =
-            |values| Trial::new(sample("X", 0, serde_json::from_value(values).unwrap(), 900));
-        let trials: Vec<Trial> = candidates.iter().cloned().chain([values]).map(trial).collect();
-        let points: Vec<Point<'_>> = trials.iter().map(|trial| Point::new([trial])).collect();
-        find(name, shown, &points.iter().collect::<Vec<_>>(), |_| ()).pop().unwrap()
+        let all = [candidates, &[values]].concat();
+        with_points(&all, |points| find(name, shown, points, |_| ()).pop().unwrap())
     }
 
     /// The parameters that the nearest candidate has wrong.
@@ -358,6 +365,21 @@ mod tests {
             found("replicate", &["policy"], point("craft", "any"), &copies),
             Search::Found(0)
         );
+    }
+
+    #[test]
+    fn each_route_and_each_scope_can_have_its_own_baseline() {
+        use Search::{Absent, Found, Itself};
+        let point = |policy: &str, to: &str| json!({ "policy": policy, "write_to": to });
+        let values =
+            ["replicate", "craft"].map(|policy| [point(policy, "leader"), point(policy, "any")]);
+        let shown = ["policy", "write_to"];
+        with_points(&values.concat(), |points| {
+            let on_same_route = find_on_same_route("replicate", &shown, points, |_| ());
+            assert_eq!(on_same_route, [Itself, Itself, Found(0), Found(1)]);
+            let last_apart = find("replicate", &shown, points, |index| index == 3);
+            assert_eq!(last_apart, [Itself, Found(0), Found(0), Absent]);
+        });
     }
 
     #[test]

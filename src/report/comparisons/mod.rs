@@ -4,5 +4,5 @@ pub mod baseline;
 mod ratio;
 mod weakness;
 
-pub use ratio::{Ratio, Standing, paired_estimate};
+pub use ratio::{Ratio, Standing, paired_estimate, paired_trials};
 pub use weakness::Weakness;

@@ -149,21 +149,27 @@ pub fn paired_estimate(
     Estimate::of_mean_ratio(&pairs(point, baseline, |side| side.measured(metric).values.clone()))
 }
 
-/// The `values` of the trials that have the same repeat and may form a pair.
+/// The indices of the valid trials of two points that have the same repeat and may form a pair.
+pub fn paired_trials(point: &Point<'_>, baseline: &Point<'_>) -> Vec<(usize, usize)> {
+    let mut pairs = Vec::new();
+    for (ours, trial) in point.trials.iter().enumerate() {
+        let found = baseline.trials.binary_search_by_key(&trial.repeat(), |other| other.repeat());
+        if let Ok(theirs) = found
+            && trial.can_pair_with(baseline.trials[theirs])
+        {
+            pairs.push((ours, theirs));
+        }
+    }
+    pairs
+}
+
+/// The `values` of the [`paired_trials`] that both have one.
 fn pairs(
     point: &Point<'_>,
     baseline: &Point<'_>,
     values: impl Fn(&Point<'_>) -> Vec<Option<f64>>,
 ) -> Vec<(f64, f64)> {
-    let theirs = values(baseline);
-    let mut pairs = Vec::new();
-    for (trial, ours) in point.trials.iter().zip(values(point)) {
-        let found = baseline.trials.binary_search_by_key(&trial.repeat(), |other| other.repeat());
-        if let Ok(index) = found
-            && trial.can_pair_with(baseline.trials[index])
-        {
-            pairs.extend(ours.zip(theirs[index]));
-        }
-    }
-    pairs
+    let (ours, theirs) = (values(point), values(baseline));
+    let pairs = paired_trials(point, baseline).into_iter();
+    pairs.filter_map(|(own, other)| ours[own].zip(theirs[other])).collect()
 }

@@ -3,6 +3,7 @@
 use super::{Definitions, FolderError, RunFolder};
 use crate::analysis::predictions::{Prediction, claims_json, decide};
 use crate::output::claims::{checks_md, claims_md};
+use crate::points::PointTable;
 use distkv_experiment::atomic_file::{ResultError, write_generated};
 use std::io::ErrorKind;
 use std::path::Path;
@@ -18,7 +19,7 @@ impl RunFolder<'_> {
         let Definitions { experiments, claims, .. } = &self.definitions;
         let as_written =
             self.trials.iter().filter(|trial| !self.overrides.is_of(trial.experiment()));
-        let mut predictions = decide(claims, as_written, &self.efforts);
+        let mut predictions = decide(claims, &PointTable::new(as_written), &self.efforts);
         for experiment in experiments {
             let has_original =
                 !experiment.is_undefined && !Path::new(&experiment.file).starts_with(self.dir);

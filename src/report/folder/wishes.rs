@@ -14,12 +14,13 @@ impl Guide for LiveReport<'_> {
     fn wishes(&self, experiment: &str, results: &[TrialResult]) -> Vec<Wish> {
         let Some(experiment) = self.planned(experiment) else { return Vec::new() };
         let trials = Trial::from_results(results);
+        let table = PointTable::new(&trials);
         let mut wishes = Vec::new();
         if !self.plan.overrides.is_of(&experiment.id) {
-            wishes.extend(self.wishes_of_predictions(&experiment, &trials));
+            wishes.extend(self.wishes_of_predictions(&experiment, &table));
         }
         if !self.plan.request.is_for_claims(&experiment) {
-            wishes.extend(self.wishes_of_figures(&experiment, &trials));
+            wishes.extend(self.wishes_of_figures(&experiment, &table));
         }
         wishes
     }
@@ -39,12 +40,12 @@ impl LiveReport<'_> {
         experiments.into_iter().next()
     }
 
-    fn wishes_of_predictions(&self, experiment: &Experiment, trials: &[Trial]) -> Vec<Wish> {
+    fn wishes_of_predictions(&self, experiment: &Experiment, table: &PointTable<'_>) -> Vec<Wish> {
         let request = &self.plan.request;
         let is_for_claims = request.is_for_claims(experiment);
         let definitions = self.definitions;
         let mut wishes = Vec::new();
-        for prediction in decide(&definitions.claims, trials, &self.plan.efforts) {
+        for prediction in decide(&definitions.claims, table, &self.plan.efforts) {
             let is_named = request.claims.iter().any(|claim| claim.name == prediction.name);
             if !prediction.is_aside
                 && (is_named || !is_for_claims)
@@ -56,8 +57,7 @@ impl LiveReport<'_> {
         wishes
     }
 
-    fn wishes_of_figures(&self, experiment: &Experiment, trials: &[Trial]) -> Vec<Wish> {
-        let table = PointTable::new(trials);
+    fn wishes_of_figures(&self, experiment: &Experiment, table: &PointTable<'_>) -> Vec<Wish> {
         let points = table.of(&experiment.id);
         let precision = self.plan.request.wanted_precision();
         let mut wishes = Vec::new();

@@ -105,7 +105,7 @@ impl<'a> Report<'a> {
             predictions: run.predictions,
             figures_of_predictions: evidence::figures_of_predictions(&run),
             invalid_trials: run.trials.iter().filter(|trial| !trial.is_valid()).collect(),
-            quality: Quality::new(run.trials, run.points),
+            quality: Quality::new(run.points),
             environment: Environment::new(run.trials),
             prices: run.prices,
             unfinished: run.state.unfinished.as_ref(),

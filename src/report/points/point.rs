@@ -6,6 +6,7 @@ use distkv_experiment::metric::{Metric, error_share, failed_share};
 use distkv_experiment::stats::Estimate;
 use distkv_experiment::{Parameters, TrialResult};
 use serde_json::Value;
+use std::borrow::Cow;
 use std::cell::{OnceCell, RefCell};
 use std::collections::BTreeMap;
 use std::rc::Rc;
@@ -48,6 +49,22 @@ impl<'a> Point<'a> {
             peak: OnceCell::new(),
             storage: OnceCell::new(),
             trial_costs: OnceCell::new(),
+        }
+    }
+
+    /// The one point that has the trials of all `points`, which must not be empty. Its repeats may
+    /// differ, for example in the calibration of the simulator.
+    ///
+    /// # Errors
+    /// Returns two valid trials that have the same repeat.
+    pub fn merged<'p>(mut points: Vec<Cow<'p, Self>>) -> Result<Cow<'p, Self>, [&'a Trial; 2]> {
+        let point = match points.len() {
+            1 => points.remove(0),
+            _ => Cow::Owned(Self::new(points.iter().flat_map(|point| point.all_trials()))),
+        };
+        match point.trials.array_windows().find(|[one, other]| one.repeat() == other.repeat()) {
+            Some(&twins) => Err(twins),
+            None => Ok(point),
         }
     }
 

@@ -1,13 +1,15 @@
 //! Collects the pairs of trials that bear on one claim, and tests their ratio.
 
-use super::definitions::Select;
 use super::reason::AmbiguousSelection;
 use super::{Claim, PairCounts, Reason};
+use crate::comparisons::paired_trials;
+use crate::points::{Point, PointTable};
 use crate::statistics::paired::{PAIRS_MIN, Tested};
 use crate::trials::{Note, Trial, peak_metric};
 use distkv_experiment::has_values;
 use distkv_experiment::metric::Metric;
-use std::collections::{BTreeMap, BTreeSet};
+use std::borrow::Cow;
+use std::collections::BTreeSet;
 
 /// What the trials say about a claim, before the correction for all claims.
 #[derive(Default)]
@@ -27,33 +29,17 @@ pub struct Evidence<'a> {
     pub(super) is_simulated: bool,
 }
 
-/// The trials of one point of a claim.
-struct Side<'a> {
-    /// The selected trials by repeat, valid or not.
-    tried: BTreeMap<u32, &'a Trial>,
-    /// The valid trials that have the metric, by repeat.
-    measured: BTreeMap<u32, Measurement<'a>>,
-}
-
-/// The value that one trial measured.
-#[derive(Clone, Copy)]
-struct Measurement<'a> {
-    trial: &'a Trial,
-    value: f64,
-    /// See [`Metric::slack`].
-    systematic_error: f64,
-}
-
-/// The measurements of one repeat. A claim about a single number has no denominator.
+/// The values that a pair of trials has measured. A claim about a single number has no second trial.
 struct Pair<'a> {
-    above: Measurement<'a>,
-    below: Option<Measurement<'a>>,
+    trials: Vec<&'a Trial>,
+    above: f64,
+    below: f64,
 }
 
 impl<'a> Evidence<'a> {
-    pub fn new(claim: &Claim, trials: &[&'a Trial]) -> Self {
-        Self::collect(claim, trials).unwrap_or_else(|selection| Self {
-            reason: Some(Reason::Ambiguous(selection)),
+    pub fn new(claim: &Claim, table: &PointTable<'a>) -> Self {
+        Self::collect(claim, table).unwrap_or_else(|twins| Self {
+            reason: Some(Reason::Ambiguous(ambiguity(twins))),
             is_hopeless: true,
             ..Self::default()
         })
@@ -64,19 +50,23 @@ impl<'a> Evidence<'a> {
         self.points.len() == claim.sides().len()
     }
 
-    fn collect(claim: &Claim, trials: &[&'a Trial]) -> Result<Self, AmbiguousSelection> {
-        let above = Side::new(claim, &claim.above, trials)?;
-        let below = match &claim.below {
-            Some(select) => Some(Side::new(claim, select, trials)?),
-            None => None,
-        };
-        let pairs = form_pairs(&above, below.as_ref());
-        let sides: Vec<&Side<'a>> = std::iter::once(&above).chain(&below).collect();
+    fn collect(claim: &Claim, table: &PointTable<'a>) -> Result<Self, [&'a Trial; 2]> {
+        let mut sides = Vec::new();
+        for select in std::iter::once(&claim.above).chain(&claim.below) {
+            let mut points = table.of(&claim.experiment);
+            points.retain(|point| {
+                has_values(point.values(), &claim.at) && has_values(point.values(), select)
+            });
+            let selected: Vec<_> = points.into_iter().map(Cow::Borrowed).collect();
+            sides.push((!selected.is_empty()).then(|| Point::merged(selected)).transpose()?);
+        }
+        let sides: Vec<Option<&Point<'a>>> = sides.iter().map(Option::as_deref).collect();
+        let pairs = form_pairs(&sides, &claim.metric);
         let mut evidence = Self::from_coverage(&sides, pairs.len());
 
         // A ratio with 0 means nothing, and without these pairs the ratio would cover successes
         // only.
-        if pairs.iter().map(Pair::values).any(|(above, below)| above <= 0.0 || below <= 0.0) {
+        if pairs.iter().any(|pair| pair.above <= 0.0 || pair.below <= 0.0) {
             let is_throughput = claim.metric == Metric::Throughput || claim.metric == peak_metric();
             evidence.reason =
                 Some(if is_throughput { Reason::NothingCompleted } else { Reason::MeasuredZero });
@@ -84,35 +74,46 @@ impl<'a> Evidence<'a> {
             return Ok(evidence);
         }
 
-        evidence.test(&pairs, claim.threshold);
+        evidence.test(&pairs, claim);
         let count_with = |remark| pairs.iter().filter(|pair| pair.has_remark(remark)).count();
         evidence.pairs.drifted = count_with(Note::UNSTEADY);
         evidence.pairs.stolen = count_with(Note::STOLEN);
         evidence.pairs.beyond_bound = count_with(Note::BEYOND_BOUND);
+        let has_metric =
+            |point: &Point<'_>| known_values(point, &claim.metric).iter().any(Option::is_some);
         evidence.is_simulated =
-            above.measured.values().any(|measurement| measurement.trial.is_simulated());
-        evidence.is_hopeless =
-            claim.threshold <= 0.0 || sides.iter().any(|side| side.lacks_metric());
+            sides[0].is_some_and(|above| above.is_simulated() && has_metric(above));
+        // Further trials would lack the metric too.
+        let lacks_metric = |point: &&Point<'_>| !point.trials.is_empty() && !has_metric(point);
+        evidence.is_hopeless = claim.threshold <= 0.0 || sides.iter().flatten().any(lacks_metric);
         Ok(evidence)
     }
 
     /// Evidence that says only which points and repeats were run.
-    fn from_coverage(sides: &[&Side<'a>], pair_count: usize) -> Self {
-        let repeats: BTreeSet<&u32> = sides.iter().flat_map(|side| side.tried.keys()).collect();
-        let is_one_sided = |repeat: &u32| sides.iter().any(|side| !side.tried.contains_key(repeat));
+    fn from_coverage(sides: &[Option<&Point<'a>>], pair_count: usize) -> Self {
+        let repeats_of = |side: &Option<&Point<'_>>| -> BTreeSet<u32> {
+            side.iter().flat_map(|point| point.all_trials()).map(Trial::repeat).collect()
+        };
+        let tried: Vec<BTreeSet<u32>> = sides.iter().map(repeats_of).collect();
+        let repeats: BTreeSet<&u32> = tried.iter().flatten().collect();
+        let is_one_sided = |repeat: &u32| tried.iter().any(|side| !side.contains(repeat));
+        let earliest = |point: &&Point<'a>| point.all_trials().min_by_key(|trial| trial.repeat());
         Self {
-            points: sides.iter().filter_map(|side| side.tried.values().next().copied()).collect(),
+            points: sides.iter().flatten().filter_map(earliest).collect(),
             pairs: PairCounts { left_out: repeats.len() - pair_count, ..PairCounts::default() },
             one_sided: repeats.iter().filter(|repeat| is_one_sided(repeat)).count(),
             ..Self::default()
         }
     }
 
-    /// Estimates the ratio, and tests it against `threshold` if there are enough pairs.
-    fn test(&mut self, pairs: &[Pair<'_>], threshold: f64) {
-        let values: Vec<(f64, f64)> = pairs.iter().map(Pair::values).collect();
-        let systematic_error = pairs.iter().map(Pair::systematic_error).fold(0.0, f64::max);
-        self.tested = Tested::of(&values, threshold, systematic_error);
+    /// Estimates the ratio, and tests it against the threshold if there are enough pairs.
+    fn test(&mut self, pairs: &[Pair<'_>], claim: &Claim) {
+        let values: Vec<(f64, f64)> = pairs.iter().map(|pair| (pair.above, pair.below)).collect();
+        let error = |pair: &Pair<'_>| {
+            pair.trials.iter().map(|trial| claim.metric.slack(trial.result())).sum()
+        };
+        let systematic_error = pairs.iter().map(error).fold(0.0, f64::max);
+        self.tested = Tested::of(&values, claim.threshold, systematic_error);
         if let Some(tested) = self.tested {
             self.ratio = Some(tested.ratio);
             self.pairs.used = tested.pairs;
@@ -127,77 +128,43 @@ impl<'a> Evidence<'a> {
     }
 }
 
-impl<'a> Side<'a> {
-    fn new(
-        claim: &Claim,
-        select: &Select,
-        trials: &[&'a Trial],
-    ) -> Result<Self, AmbiguousSelection> {
-        let mut tried = BTreeMap::new();
-        let mut valid = BTreeMap::new();
-        for &trial in trials {
-            let is_selected = trial.experiment() == claim.experiment
-                && has_values(trial.values(), &claim.at)
-                && has_values(trial.values(), select);
-            if !is_selected {
-                continue;
-            }
-            tried.insert(trial.repeat(), trial);
-            if trial.is_valid()
-                && let Some(other) = valid.insert(trial.repeat(), trial)
-            {
-                return Err(ambiguity(trial, other));
-            }
-        }
-        let mut measured = BTreeMap::new();
-        for (repeat, trial) in valid {
-            if let Some(value) = claim.metric.known_of(trial.result()) {
-                let systematic_error = claim.metric.slack(trial.result());
-                measured.insert(repeat, Measurement { trial, value, systematic_error });
-            }
-        }
-        Ok(Self { tried, measured })
-    }
-
-    /// True if it has valid trials, but none with the metric. Further trials would lack it too.
-    fn lacks_metric(&self) -> bool {
-        self.measured.is_empty() && self.tried.values().any(|trial| trial.is_valid())
-    }
-}
-
 impl Pair<'_> {
-    /// The numerator and the denominator.
-    fn values(&self) -> (f64, f64) {
-        (self.above.value, self.below.map_or(1.0, |below| below.value))
-    }
-
-    fn systematic_error(&self) -> f64 {
-        self.above.systematic_error + self.below.map_or(0.0, |below| below.systematic_error)
-    }
-
     fn has_remark(&self, remark: Note) -> bool {
-        self.above.trial.has_remark(remark)
-            || self.below.is_some_and(|below| below.trial.has_remark(remark))
+        self.trials.iter().any(|trial| trial.has_remark(remark))
     }
 }
 
-fn form_pairs<'a>(numerator: &Side<'a>, denominator: Option<&Side<'a>>) -> Vec<Pair<'a>> {
-    let mut pairs = Vec::new();
-    for (repeat, &above) in &numerator.measured {
-        let Some(denominator) = denominator else {
-            pairs.push(Pair { above, below: None });
-            continue;
-        };
-        if let Some(&below) = denominator.measured.get(repeat)
-            && above.trial.can_pair_with(below.trial)
-        {
-            pairs.push(Pair { above, below: Some(below) });
+/// The value of each valid trial, unless it is a percentile of too few operations.
+fn known_values(point: &Point<'_>, metric: &Metric) -> Vec<Option<f64>> {
+    let measured = point.measured(metric);
+    let is_known = |trial: &Trial| !measured.is_pooled || !metric.lacks_operations(trial.result());
+    let values = point.trials.iter().zip(&measured.values);
+    values.map(|(trial, value)| value.filter(|_| is_known(trial))).collect()
+}
+
+/// `sides` has the point of the numerator and of any denominator, if they were run.
+fn form_pairs<'a>(sides: &[Option<&Point<'a>>], metric: &Metric) -> Vec<Pair<'a>> {
+    match *sides {
+        [Some(point)] => {
+            let values = point.trials.iter().zip(known_values(point, metric));
+            let single = |(&trial, value): (&&'a Trial, Option<f64>)| {
+                Some(Pair { trials: vec![trial], above: value?, below: 1.0 })
+            };
+            values.filter_map(single).collect()
         }
+        [Some(above), Some(below)] => {
+            let [ours, theirs] = [above, below].map(|point| known_values(point, metric));
+            let pair = |(own, other): (usize, usize)| {
+                let trials = vec![above.trials[own], below.trials[other]];
+                Some(Pair { trials, above: ours[own]?, below: theirs[other]? })
+            };
+            paired_trials(above, below).into_iter().filter_map(pair).collect()
+        }
+        _ => Vec::new(),
     }
-    pairs
 }
 
-fn ambiguity(trial: &Trial, other: &Trial) -> AmbiguousSelection {
+fn ambiguity([other, trial]: [&Trial; 2]) -> AmbiguousSelection {
     let differing =
         trial.values().iter().filter(|(key, value)| other.values().get(*key) != Some(value));
     AmbiguousSelection {

@@ -1,6 +1,6 @@
 //! Predictions and sanity checks, from their definitions in `claims.toml` to their verdicts.
 //!
-//! The [`Evidence`] for each [`Claim`] is collected from the trials, and [`decide`] turns it into a
+//! The [`Evidence`] for each [`Claim`] is collected from the points, and [`decide`] turns it into a
 //! [`Prediction`]. [`claims_json`] stores predictions, and reads them back as the same type.
 
 pub mod claims_json;

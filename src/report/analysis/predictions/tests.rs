@@ -2,6 +2,7 @@
 
 use super::reason::AmbiguousSelection;
 use super::*;
+use crate::points::PointTable;
 use crate::trials::Trial;
 use distkv_experiment::effort::{Effort, Efforts};
 use distkv_experiment::quantity::STOLEN_SHARE;
@@ -27,7 +28,7 @@ fn results(repeats: u32) -> Vec<TrialResult> {
 }
 
 fn decided(claims: &Claims, results: &[TrialResult]) -> Vec<Prediction> {
-    decide(claims, &Trial::from_results(results), &Efforts::default())
+    decide(claims, &PointTable::new(&Trial::from_results(results)), &Efforts::default())
 }
 
 /// The verdict on a claim that the ratio is at least `threshold`.
@@ -187,7 +188,7 @@ fn a_sequence_asks_for_further_pairs_until_it_has_an_answer() {
     let effort = Effort { precision: Some(0.05), ..Effort::default() };
     let efforts = Efforts([("X".to_owned(), effort)].into());
     let sequential = |threshold: f64, results: &[TrialResult]| {
-        decide(&claims(threshold), &Trial::from_results(results), &efforts)
+        decide(&claims(threshold), &PointTable::new(&Trial::from_results(results)), &efforts)
     };
     let open = sequential(1.5, &results(2)).remove(0);
     assert_eq!(open.reason, open.further_time.map(Reason::NeedsMoreTime));

@@ -14,25 +14,18 @@ use super::{
     Claim, Claims, Evidence, FurtherPairs, Outcome, Prediction, Reason, StatedThreshold, Threshold,
 };
 use crate::names::store_title;
+use crate::points::PointTable;
 use crate::statistics::paired::{SIGNIFICANT, holm, is_informative};
 use crate::statistics::sequential::{Known, Sequence};
-use crate::trials::Trial;
 use distkv_experiment::Parameters;
 use distkv_experiment::effort::{Effort, Efforts};
 use std::time::Duration;
 
 /// Decides the claims of a run, in the order of their file. A claim is left out if its experiment
 /// has no trials, or has chosen its repeats without the claim's points.
-pub fn decide<'a>(
-    claims: &Claims,
-    trials: impl IntoIterator<Item = &'a Trial>,
-    efforts: &Efforts,
-) -> Vec<Prediction> {
-    let trials: Vec<&Trial> = trials.into_iter().collect();
-    let mut predictions = decide_family(claims, &trials, efforts);
-    predictions.retain(|prediction| {
-        trials.iter().any(|trial| trial.experiment() == prediction.experiment)
-    });
+pub fn decide(claims: &Claims, table: &PointTable<'_>, efforts: &Efforts) -> Vec<Prediction> {
+    let mut predictions = decide_family(claims, table, efforts);
+    predictions.retain(|prediction| !table.of(&prediction.experiment).is_empty());
     predictions
 }
 
@@ -43,13 +36,13 @@ struct Case<'a> {
     is_aside: bool,
 }
 
-fn decide_family(claims: &Claims, trials: &[&Trial], efforts: &Efforts) -> Vec<Prediction> {
+fn decide_family(claims: &Claims, table: &PointTable<'_>, efforts: &Efforts) -> Vec<Prediction> {
     let cases: Vec<Case<'_>> = claims
         .claims
         .iter()
         .map(|claim| Case {
             claim,
-            evidence: Evidence::new(claim, trials),
+            evidence: Evidence::new(claim, table),
             is_aside: !is_asked(claim, efforts),
         })
         .collect();

@@ -9,7 +9,7 @@ pub use interference::Interference;
 pub use noise::NoiseFloor;
 pub use simulation::{ModelError, Regime, Simulation};
 
-use crate::points::PointTable;
+use crate::points::{Point, PointTable};
 use crate::trials::{Note, Trial};
 use distkv_experiment::metric::Metric;
 use distkv_experiment::quantity::{LINEARIZABLE_COUNT, STOLEN_SHARE};
@@ -66,9 +66,8 @@ pub struct Histories {
 }
 
 impl Quality {
-    /// `points` are those of `trials`.
-    pub fn new(trials: &[Trial], points: &PointTable<'_>) -> Self {
-        let valid: Vec<&Trial> = trials.iter().filter(|trial| trial.is_valid()).collect();
+    pub fn new(points: &PointTable<'_>) -> Self {
+        let valid: Vec<&Trial> = points.all().flat_map(|point| point.trials.clone()).collect();
         let mut distortions = BTreeMap::new();
         for distortion in valid.iter().flat_map(|trial| trial.distortions()) {
             let note = Note::from_key(distortion.remark);
@@ -85,9 +84,9 @@ impl Quality {
             unlike_trace: UnlikeTrace::new(&valid),
             cpu_steal: CpuSteal::new(&valid, points),
             other_processes: Interference::new(points, Note::OTHER_PROCESSES),
-            histories: Histories::new(trials),
-            noise_floor: NoiseFloor::new(&valid),
-            simulation: Simulation::new(trials),
+            histories: Histories::new(points),
+            noise_floor: NoiseFloor::new(points),
+            simulation: Simulation::new(points),
         }
     }
 }
@@ -112,15 +111,16 @@ impl CpuSteal {
 }
 
 impl Histories {
-    fn new(trials: &[Trial]) -> Self {
+    fn new(points: &PointTable<'_>) -> Self {
+        let trials = || points.all().flat_map(Point::all_trials);
         let metric = Metric::Quantity(LINEARIZABLE_COUNT.to_owned());
         // A trial that several experiments share counts once.
-        let measured = trials.iter().filter(|trial| trial.result().shared_with.is_none());
+        let measured = trials().filter(|trial| trial.result().shared_with.is_none());
         let counts: Vec<f64> = measured.filter_map(|trial| trial.measure(&metric)).collect();
         Self {
             checked_trials: counts.len(),
             checked_operations: counts.iter().sum(),
-            violations: trials.iter().filter_map(|trial| violation(trial.result())).count(),
+            violations: trials().filter_map(|trial| violation(trial.result())).count(),
         }
     }
 }
@@ -138,10 +138,10 @@ mod tests {
             result.phases[1].numbers.insert(STOLEN_SHARE.to_owned(), share);
             Trial::new(result)
         });
-        let quality = Quality::new(&trials, &PointTable::new(&trials));
+        let quality = Quality::new(&PointTable::new(&trials));
         assert_eq!(quality.valid_count, 3);
         let interference = Interference { trials: 2, affected_points: 0 };
         assert_eq!(quality.cpu_steal, Some(CpuSteal { interference, greatest_share: 0.4 }));
-        assert_eq!(Quality::new(&trials[..1], &PointTable::new(&trials[..1])).cpu_steal, None);
+        assert_eq!(Quality::new(&PointTable::new(&trials[..1])).cpu_steal, None);
     }
 }

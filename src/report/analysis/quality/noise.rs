@@ -1,6 +1,7 @@
 //! The noise floor: the difference between trials that are equal except for their label.
 
-use crate::trials::Trial;
+use crate::points::PointTable;
+use distkv_experiment::Parameters;
 use distkv_experiment::metric::Metric;
 use std::collections::BTreeMap;
 
@@ -16,9 +17,9 @@ pub struct NoiseFloor {
 }
 
 impl NoiseFloor {
-    /// The noise in all pairs of equal `valid` trials; None if there are no such pairs.
-    pub(super) fn new(valid: &[&Trial]) -> Option<Self> {
-        let points = log_ratios(valid);
+    /// The noise in all pairs of equal trials; None if there are no such pairs.
+    pub(super) fn new(table: &PointTable<'_>) -> Option<Self> {
+        let points = log_ratios(table);
         let greatest = points.iter().flatten().map(|log| log.abs()).reduce(f64::max)?;
         let deviations: Vec<f64> = points.iter().map(|logs| deviation_from_zero(logs)).collect();
         Some(Self {
@@ -36,16 +37,20 @@ fn deviation_from_zero(logs: &[f64]) -> f64 {
 }
 
 /// The log ratios of the throughputs under two labels, for each point that has any.
-fn log_ratios(trials: &[&Trial]) -> Vec<Vec<f64>> {
+fn log_ratios(table: &PointTable<'_>) -> Vec<Vec<f64>> {
     let mut points: BTreeMap<(&str, String), BTreeMap<u32, Vec<f64>>> = BTreeMap::new();
-    for trial in trials.iter().filter(|trial| !trial.parameters().label.is_empty()) {
-        let Some(throughput) = trial.measure(&Metric::Throughput).filter(|rate| *rate > 0.0) else {
-            continue;
-        };
-        let mut unlabelled = trial.parameters().clone();
-        unlabelled.label.clear();
-        let repeats = points.entry((trial.experiment(), unlabelled.point_key())).or_default();
-        repeats.entry(trial.repeat()).or_default().push(throughput);
+    for point in table.all().filter(|point| !point.parameters().label.is_empty()) {
+        let unlabelled = Parameters { label: String::new(), ..point.parameters().clone() };
+        let repeats =
+            points.entry((point.first_trial().experiment(), unlabelled.point_key())).or_default();
+        for (trial, throughput) in
+            point.trials.iter().zip(&point.measured(&Metric::Throughput).values)
+        {
+            repeats
+                .entry(trial.repeat())
+                .or_default()
+                .extend(throughput.filter(|rate| *rate > 0.0));
+        }
     }
     let log_ratio = |pair: &Vec<f64>| Some((pair.first()? / pair.get(1)?).ln());
     points
@@ -58,7 +63,7 @@ fn log_ratios(trials: &[&Trial]) -> Vec<Vec<f64>> {
 #[cfg(test)]
 mod tests {
     use super::*;
-    use distkv_experiment::Parameters;
+    use crate::trials::Trial;
     use distkv_experiment::sample::sample;
 
     #[test]
@@ -70,12 +75,11 @@ mod tests {
                 trials.push(Trial::new(sample("AA", repeat, config, us)));
             }
         }
-        let trials: Vec<&Trial> = trials.iter().collect();
-        let noise = NoiseFloor::new(&trials).unwrap();
+        let noise = NoiseFloor::new(&PointTable::new(&trials)).unwrap();
         assert_eq!(noise.pairs, 4);
         assert!((noise.greatest_factor - 1.94).abs() < 0.005, "{noise:?}");
         assert!(noise.least_deviation < 0.0005, "{noise:?}");
         assert!((noise.greatest_deviation - 1.94_f64.ln()).abs() < 0.0005, "{noise:?}");
-        assert!(NoiseFloor::new(&trials[..1]).is_none());
+        assert!(NoiseFloor::new(&PointTable::new(&trials[..1])).is_none());
     }
 }

@@ -1,6 +1,7 @@
 //! The difference between simulated and measured trials, by regime: where the network is the limit,
 //! and where the CPU is. One number for both would be true of neither.
 
+use crate::points::{Point, PointTable};
 use crate::trials::{Note, Trial};
 use distkv_experiment::metric::Metric;
 use distkv_experiment::stats::median;
@@ -44,18 +45,24 @@ struct Throughputs {
 
 impl Simulation {
     /// None if no trial was simulated.
-    pub(super) fn new(trials: &[Trial]) -> Option<Self> {
-        if !trials.iter().any(Trial::is_simulated) {
+    pub(super) fn new(table: &PointTable<'_>) -> Option<Self> {
+        if !table.all().any(Point::is_simulated) {
             return None;
         }
-        let valid = || trials.iter().filter(|trial| trial.is_valid() && trial.is_simulated());
+        let valid = || {
+            table
+                .all()
+                .filter(|point| point.is_simulated())
+                .flat_map(|point| &point.trials)
+                .copied()
+        };
         let calibration =
             |trial: &Trial| trial.result().provenance.crate_versions.get(CALIBRATION_KEY).cloned();
         Some(Self {
             valid_count: valid().count(),
             unpredictive_count: valid().filter(|t| t.has_remark(Note::NO_PREDICTION)).count(),
             calibrations: valid().filter_map(calibration).collect(),
-            errors: ratios(trials).into_iter().filter_map(ModelError::new).collect(),
+            errors: ratios(table).into_iter().filter_map(ModelError::new).collect(),
         })
     }
 }
@@ -82,21 +89,22 @@ impl ModelError {
 }
 
 /// The median simulated throughput over the median measured one, for each point that has both.
-fn ratios(trials: &[Trial]) -> BTreeMap<Regime, Vec<f64>> {
+fn ratios(table: &PointTable<'_>) -> BTreeMap<Regime, Vec<f64>> {
     let mut points: BTreeMap<(&str, String), Throughputs> = BTreeMap::new();
-    for trial in trials.iter().filter(|trial| trial.is_valid()) {
-        let Some(throughput) = trial.measure(&Metric::Throughput) else { continue };
-        let mut as_measured = trial.parameters().clone();
-        as_measured.target = TrialTarget::Processes;
+    for point in table.all() {
+        let parameters = point.parameters();
+        let mut as_measured = Parameters { target: TrialTarget::Processes, ..parameters.clone() };
         as_measured.normalise();
-        let point =
-            points.entry((trial.experiment(), as_measured.point_key())).or_insert_with(|| {
-                let regime = Regime::new(trial.parameters());
-                Throughputs { regime, measured: Vec::new(), simulated: Vec::new() }
-            });
-        match trial.parameters().target {
-            TrialTarget::Sim => point.simulated.push(throughput),
-            TrialTarget::Processes => point.measured.push(throughput),
+        let key = (point.first_trial().experiment(), as_measured.point_key());
+        let twins = points.entry(key).or_insert_with(|| Throughputs {
+            regime: Regime::new(parameters),
+            measured: Vec::new(),
+            simulated: Vec::new(),
+        });
+        let throughputs = point.measurements(&Metric::Throughput);
+        match parameters.target {
+            TrialTarget::Sim => twins.simulated.extend(throughputs),
+            TrialTarget::Processes => twins.measured.extend(throughputs),
         }
     }
     let mut ratios: BTreeMap<Regime, Vec<f64>> = BTreeMap::new();
@@ -132,12 +140,12 @@ mod tests {
         use TrialTarget::{Processes, Sim};
         let mut trials =
             vec![trial(Processes, 0.0, 1000, 1000), trial(Processes, 200.0, 1000, 1000)];
-        assert!(Simulation::new(&trials).is_none());
+        assert!(Simulation::new(&PointTable::new(&trials)).is_none());
         trials.push(trial(Sim, 0.0, 4000, 1000));
-        assert_eq!(Simulation::new(&trials).unwrap().errors, []);
+        assert_eq!(Simulation::new(&PointTable::new(&trials)).unwrap().errors, []);
         trials.extend([trial(Sim, 0.0, 1000, 500), trial(Sim, 200.0, 1000, 1000)]);
         trials.extend([trial(Processes, 200.0, 4000, 1000), trial(Sim, 200.0, 4000, 2000)]);
-        let errors = Simulation::new(&trials).unwrap().errors;
+        let errors = Simulation::new(&PointTable::new(&trials)).unwrap().errors;
         let [links, loopback] = errors[..] else { panic!("{errors:?}") };
         assert_eq!((links.regime, links.points), (Regime::EmulatedLinks, 2));
         assert_eq!((loopback.regime, loopback.points), (Regime::Loopback, 1));

@@ -12,7 +12,7 @@ impl BreakEven {
 
     /// The same in pieces, which end at a bandwidth without such a point.
     pub fn measured_curve(&self) -> Vec<Vec<Conditions>> {
-        if !self.curve().is_empty() {
+        if !self.curve.is_empty() {
             return Vec::new();
         }
         let points: Vec<Option<Conditions>> =

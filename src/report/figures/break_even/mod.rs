@@ -22,6 +22,8 @@ pub struct BreakEven {
     pub model: Result<LatencyModel, FitError>,
     /// At closely spaced bandwidths, ascending; empty without a model.
     pub slices: Vec<Slice>,
+    /// The pieces of the break-even curve, by ascending bandwidth.
+    pub curve: Vec<Vec<Conditions>>,
     /// The outcomes of the model that a measured point supports.
     supported: Vec<Outcome>,
 }
@@ -62,8 +64,9 @@ impl BreakEven {
                 .filter(|sample| model.outcome(sample.conditions) == sample.stated_outcome());
             supported.extend(agreeing.map(Sample::stated_outcome));
         }
-        let mut plot = Self { points, model, slices: Vec::new(), supported };
+        let mut plot = Self { points, model, slices: Vec::new(), curve: Vec::new(), supported };
         plot.slices = plot.slice_rates().into_iter().filter_map(|rate| plot.slice(rate)).collect();
+        plot.curve = plot.trace_curve();
         plot
     }
 
@@ -115,8 +118,7 @@ impl BreakEven {
         })
     }
 
-    /// The pieces of the break-even curve, by ascending bandwidth.
-    pub fn curve(&self) -> Vec<Vec<Conditions>> {
+    fn trace_curve(&self) -> Vec<Vec<Conditions>> {
         let points: Vec<Option<Conditions>> =
             self.slices.iter().map(|slice| self.crossing_at_rate(slice.rate_mbit)).collect();
         let pieces = points.split(Option::is_none).filter(|piece| piece.len() > 1);

@@ -58,8 +58,8 @@ fn the_curve_and_the_band_of_the_thesis_are_those_of_scipy() {
     let slice = plot.slice(25.0).unwrap();
     assert_close(&slice.baseline_faster.unwrap(), &[1024.0, 63_438.128]);
     assert_close(&slice.subject_faster.unwrap(), &[110_704.49, 1e6]);
-    assert_eq!(plot.curve().len(), 1);
-    assert_close(&[plot.curve()[0].last().unwrap().value_bytes], &[1e6]);
+    assert_eq!(plot.curve.len(), 1);
+    assert_close(&[plot.curve[0].last().unwrap().value_bytes], &[1e6]);
 }
 
 #[test]
@@ -68,7 +68,7 @@ fn the_curve_of_a_known_model_is_found_within_the_measured_range() {
     let figure = figure(GRID, coded_takes(3.0));
     let plot = first_plot(&figure);
     assert_within(ROUNDING, &plot.model.as_ref().unwrap().subject.values()[..3], &[3.0, 10.0, 3.0]);
-    let curve = plot.curve().concat();
+    let curve = plot.curve.concat();
     assert!(curve.len() > 100);
     for point in curve {
         assert_within(ROUNDING, &[point.value_bytes], &[125.0 * point.rate_mbit]);
@@ -89,7 +89,7 @@ fn headers_get_a_term_if_the_latencies_have_them() {
 fn systems_that_tie_for_small_values_have_no_curve() {
     let figure = figure(GRID, scattered);
     let plot = first_plot(&figure);
-    assert!(plot.curve().is_empty());
+    assert!(plot.curve.is_empty());
     assert!(plot.slices.iter().any(|slice| slice.has(Outcome::Indistinguishable)));
     assert!(plot.slices.iter().all(|slice| slice.has(Outcome::SubjectFaster)));
 }
@@ -107,7 +107,7 @@ fn a_grid_that_cannot_determine_the_model_keeps_its_points() {
         let figure = figure(keys, coded_takes(3.0));
         let plot = first_plot(&figure);
         assert_eq!((plot.model.as_ref().err(), plot.points.len()), (Some(&error), count));
-        assert!(plot.slices.is_empty() && plot.curve().is_empty());
+        assert!(plot.slices.is_empty() && plot.curve.is_empty());
     }
 }
 

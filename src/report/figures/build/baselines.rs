@@ -1,4 +1,5 @@
-//! Pairs each point of a panel with its baseline.
+//! Pairs each point of a panel with its baseline, and names that baseline. [`baseline::find`] chooses
+//! it; a panel only says which parameters it shows and which points stand side by side.
 
 use super::grid::{Cell, Grid, Group};
 use crate::comparisons::Weakness;

@@ -151,7 +151,7 @@ impl<'a> Grid<'a> {
         &mut self,
         spec: &FigureSpec,
         cell: Cell,
-        mut point: Cow<'a, Point<'a>>,
+        point: Cow<'a, Point<'a>>,
     ) -> Result<(), Mixed> {
         let parameters = point.select(&spec.series);
         let is_simulated = point.is_simulated();
@@ -171,14 +171,11 @@ impl<'a> Grid<'a> {
             });
         }
         let cells = &mut self.groups[index].cells;
-        // The repeats of a point may differ in the calibration of the simulator.
-        if let Some(earlier) = cells.get(&cell) {
-            point = Cow::Owned(Point::new(earlier.trials.iter().chain(&point.trials).copied()));
-        }
-        let mut neighbours = point.trials.array_windows();
-        if let Some([one, other]) = neighbours.find(|[one, other]| one.repeat() == other.repeat()) {
-            return Err(Mixed { one: one.result().id.clone(), other: other.result().id.clone() });
-        }
+        let merged = Point::merged(cells.remove(&cell).into_iter().chain([point]).collect());
+        let point = merged.map_err(|[one, other]| Mixed {
+            one: one.result().id.clone(),
+            other: other.result().id.clone(),
+        })?;
         cells.insert(cell, point);
         Ok(())
     }

@@ -65,7 +65,8 @@ pub fn messages<'a>(problems: impl IntoIterator<Item = &'a FigureProblem>) -> Ve
 fn problems(experiment: &Experiment, spec: &FigureSpec, points: &[&Point<'_>]) -> Vec<Problem> {
     let Selection { mut problems, is_narrower_than_file } =
         Selection::check(experiment, spec, points);
-    match build_one(experiment, spec, points) {
+    let built = build_one(experiment, spec, points);
+    match &built {
         Ok(None) => {
             let reason = why_not_drawn(experiment, spec, points);
             problems.extend(reason.map(|reason| Problem::NotDrawn(Box::new(reason))));
@@ -75,7 +76,7 @@ fn problems(experiment: &Experiment, spec: &FigureSpec, points: &[&Point<'_>]) -
     }
     // A narrower run lacks series that the figure may name.
     if !is_narrower_than_file && !lacks_series(experiment, spec, points) {
-        problems.extend(unknown_names(experiment, spec, points));
+        problems.extend(unknown_names(experiment, spec, points, built.ok().flatten().as_ref()));
     }
     problems
 }
@@ -130,11 +131,12 @@ fn lacks_series(experiment: &Experiment, spec: &FigureSpec, points: &[&Point<'_>
     })
 }
 
-/// The entries of `names` and `order` that are the name of no series.
+/// The entries of `names` and `order` that name no series. `drawn` is the figure of `spec`.
 fn unknown_names(
     experiment: &Experiment,
     spec: &FigureSpec,
     points: &[&Point<'_>],
+    drawn: Option<&Figure>,
 ) -> Vec<Problem> {
     let Adjusted { names, order, facet, .. } = &spec.adjusted;
     if names.is_empty() && order.is_empty() {
@@ -148,9 +150,7 @@ fn unknown_names(
     others.extend(figure.series().iter().map(|series| series.name.clone()));
     others.extend(labels(&figure, spec));
     // The legend of a map contains the names that its series were given.
-    if let Ok(Some(adjusted)) = build_one(experiment, spec, points) {
-        others.extend(wording::replaceable_texts(&adjusted));
-    }
+    others.extend(drawn.into_iter().flat_map(wording::replaceable_texts));
     // The figure of the peak has labels of its own.
     if let Some(peak_spec) = peak::spec(&unadjusted)
         && let Ok(Some(peak)) = build_one(experiment, &peak_spec, points)

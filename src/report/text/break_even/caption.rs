@@ -18,7 +18,7 @@ pub fn reading(figure: &Figure) -> Option<String> {
             "Where the model cannot locate the curve, it is interpolated from the measured means"
                 .to_owned(),
         );
-    } else if panels.iter().any(|panel| !panel.plot.curve().is_empty()) {
+    } else if panels.iter().any(|panel| !panel.plot.curve.is_empty()) {
         sentences.push(
             "Its break-even curve is drawn only between regions with a clear difference".to_owned(),
         );

@@ -56,7 +56,7 @@ impl Content for Map<'_> {
     fn draw(&self, canvas: &mut Canvas, frame: &Frame<'_>) {
         let position = |point: &Conditions| frame.position(point.rate_mbit, point.value_bytes);
         self.draw_shading(canvas, frame);
-        for piece in self.0.curve().into_iter().chain(self.0.measured_curve()) {
+        for piece in self.0.curve.iter().chain(&self.0.measured_curve()) {
             let mut path: Vec<Position> = piece.iter().map(position).collect();
             if let [point] = path[..] {
                 path = vec![point.offset(-DASH_REACH, 0), point.offset(DASH_REACH, 0)];
@@ -129,7 +129,7 @@ fn legend(context: &PanelContext<'_>) -> Vec<LegendEntry> {
             legend.push(entry(Sample::Area(shade(outcome)), &texts.modelled(outcome)));
         }
     }
-    if plots().any(|plot| !plot.curve().is_empty() || plot.has_measured_curve()) {
+    if plots().any(|plot| !plot.curve.is_empty() || plot.has_measured_curve()) {
         legend.push(entry(Sample::Contour, wording::BREAK_EVEN));
     }
     legend
