@@ -7,9 +7,7 @@ use super::{CliError, quantity};
 use distkv_bench::CancelFlag;
 use distkv_core::coding::NamedBackend;
 use distkv_experiment::effort::Efforts;
-use distkv_experiment::{
-    DiskFailures, Plan, Request, Reuse, Sweep, TrialLauncher, WorkloadSource, sets_repeats,
-};
+use distkv_experiment::{DiskFailures, Plan, Request, Reuse, Sweep, TrialLauncher, sets_repeats};
 use distkv_report::folder::{Definitions, RunFolder};
 use std::collections::{BTreeMap, BTreeSet};
 use std::path::{Path, PathBuf};
@@ -300,7 +298,7 @@ fn refuse_offered_load(rates: &str) -> Result<(), CliError> {
 /// experiment's file takes precedence over one of the same name in the working directory, and a
 /// file may be edited while the sweep waits.
 fn all_points(definitions: &Definitions) -> Vec<BTreeSet<String>> {
-    definitions.experiments.iter().map(|one| one.all_points(WorkloadSource::Files)).collect()
+    definitions.experiments.iter().map(|one| one.all_points()).collect()
 }
 
 /// What a plan reads from its folder, in a form that is cheap to compare.

@@ -38,7 +38,9 @@ pub use model::result::{
 pub use model::trial::{
     BaselineBy, DISTKV, STORE_NAMES, Shaper, StoreKind, Trial, TrialKind, TrialTarget, has_values,
 };
-pub use model::{conditions, facts, metric, quantity, remarks, sample, sites, stats, terms};
+pub use model::{
+    conditions, facts, metric, parallel, quantity, remarks, sample, sites, stats, terms,
+};
 pub use results::{atomic_file, effort, trials_csv};
 pub use run::budget::{Guide, Wish};
 pub use run::fleet::Fleet;
@@ -46,8 +48,8 @@ pub use run::plan::{Plan, PlanError};
 pub use run::request::{ClaimPoints, Request};
 pub use run::share::Share;
 pub use run::{Reuse, RunTally, agent, calibrate, estimated_time, measuring_time, shared_trials};
+pub use spec::defined::DefinedPoints;
 pub use spec::overrides::Overrides;
-pub use spec::recorded::{RecordedWorkloads, WorkloadSource};
 pub use spec::sweep::Sweep;
 pub use spec::wording::Wording;
 pub use spec::{

@@ -4,7 +4,6 @@ use super::*;
 use crate::Experiment;
 use crate::model::remarks::limit;
 use crate::model::result::{PhaseResult, TrialResult};
-use crate::spec::recorded::WorkloadSource;
 use crate::systems::simulated::SimulatedStore;
 use distkv_core::resources::{BYTES_BETWEEN_SITES, IN_FLIGHT_WAIT_NANOS};
 
@@ -18,8 +17,7 @@ fn result(policy: &str, lines: &str) -> TrialResult {
     for text in [USUAL, lines, &format!("policy = '{policy}'")] {
         experiment.fixed.extend(text.parse::<toml::Table>().unwrap());
     }
-    let (trial, cancel) =
-        (experiment.points(WorkloadSource::Files).unwrap().remove(0), CancelFlag::default());
+    let (trial, cancel) = (experiment.points().unwrap().remove(0), CancelFlag::default());
     let mut store = SimulatedStore::start(&trial, &cancel).unwrap();
     let outcome = load::run(&mut store, &trial, None, &cancel).unwrap();
     assert_eq!(outcome.invalid, [""; 0]);

@@ -11,7 +11,6 @@ use crate::model::trial::TrialTarget;
 use crate::model::trial::cluster::cluster_config;
 use crate::model::trial::faults::Fault;
 use crate::model::trial::store::{MeasuredStore, STORE_NAMES};
-use crate::spec::recorded::WorkloadSource;
 use crate::systems::external::ServerPlan;
 use crate::systems::floor::FloorPlan;
 use crate::systems::processes::ProcessPlan;
@@ -149,8 +148,7 @@ fn point(lines: &[&str]) -> Option<Parameters> {
     for text in [SMALL].iter().chain(lines) {
         experiment.fixed.extend(text.parse::<toml::Table>().unwrap());
     }
-    Some(experiment.points(WorkloadSource::Files).ok()?[0].clone())
-        .filter(|point| point.not_simulated().is_none())
+    Some(experiment.points().ok()?[0].clone()).filter(|point| point.not_simulated().is_none())
 }
 
 fn other(usual: &Parameters, name: &str) -> String {

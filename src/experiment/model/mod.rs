@@ -8,6 +8,7 @@ pub(super) mod error;
 pub mod facts;
 pub(crate) mod median;
 pub mod metric;
+pub mod parallel;
 pub(super) mod parameters;
 pub mod quantity;
 pub(super) mod recorded;

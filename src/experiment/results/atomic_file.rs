@@ -7,6 +7,7 @@
 use crate::model::result::SCHEMA_VERSION;
 use distkv_store::system::generated;
 use distkv_store::system::privacy::{PRIVATE_MODE, make_private};
+use serde::de::DeserializeOwned;
 use std::fs::{File, OpenOptions};
 use std::io::{self, ErrorKind, Write as _};
 use std::os::fd::AsFd as _;
@@ -60,6 +61,18 @@ pub fn write_generated(path: &Path, bytes: &[u8]) -> Result<(), ResultError> {
         generated::record(&file, digest);
     }
     write_atomically(path, bytes)
+}
+
+/// Reads a JSON file in which a run keeps its state, or returns the default if there is none.
+pub fn read_json_or_default<T: DeserializeOwned + Default>(path: &Path) -> Result<T, ResultError> {
+    let parsed = match distkv_store::system::text::read_data(path) {
+        Ok(text) => serde_json::from_str(&text).map_err(Into::into),
+        Err(error) if matches!(error.kind(), ErrorKind::NotFound | ErrorKind::NotADirectory) => {
+            Ok(T::default())
+        }
+        Err(error) => Err(error),
+    };
+    parsed.map_err(|source| ResultError::Io { path: path.to_owned(), source })
 }
 
 /// Removes a generated file, if it exists. Like [`write_generated`], it keeps any other contents.

@@ -1,10 +1,9 @@
 //! The file `effort.json` of a run: the time spent on each experiment, and the precision and
 //! figures that were requested for it.
 
-use super::atomic_file::{ResultError, write_generated};
+use super::atomic_file::{ResultError, read_json_or_default, write_generated};
 use serde::{Deserialize, Serialize};
 use std::collections::BTreeMap;
-use std::io::ErrorKind;
 use std::path::Path;
 use std::time::Duration;
 
@@ -46,17 +45,7 @@ impl Efforts {
     /// Reads the efforts from the results directory `dir`. They are empty if it has no
     /// `effort.json`.
     pub fn read(dir: &Path) -> Result<Self, ResultError> {
-        let path = dir.join(FILE);
-        let parsed = match distkv_store::system::text::read(&path) {
-            Ok(text) => serde_json::from_str(&text).map_err(Into::into),
-            Err(error)
-                if matches!(error.kind(), ErrorKind::NotFound | ErrorKind::NotADirectory) =>
-            {
-                Ok(Self::default())
-            }
-            Err(error) => Err(error),
-        };
-        parsed.map_err(|source| ResultError::Io { path, source })
+        read_json_or_default(&dir.join(FILE))
     }
 
     /// Writes the efforts to the results directory `dir`.

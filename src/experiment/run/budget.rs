@@ -14,6 +14,7 @@ use crate::model::result::TrialResult;
 use crate::model::trial::compared::comparisons;
 use crate::model::trial::{Parameters, Trial, TrialTarget};
 use crate::results::effort::Efforts;
+use crate::spec::defined::DefinedPoints;
 use crate::spec::limits::REPEATS_MAX;
 use crate::spec::{kept, seed_of_repeat};
 use distkv_bench::CancelFlag;
@@ -102,6 +103,7 @@ impl Plan {
         runner.progress.allowed = (!self.open.is_empty()).then_some(left);
         let (efforts, counted) = (self.efforts.clone(), Duration::ZERO);
         kept::write(&self.out, &self.request.experiments, &self.files, &self.trials)?;
+        self.record_points()?;
         let mut run = PlanRun { plan: self, runner, guide, efforts, counted };
         run.write_efforts()?;
         let is_cut_short = !run.all_parts()?;
@@ -110,6 +112,16 @@ impl Plan {
             self.retire_outdated(&run.runner.machine)?;
         }
         Ok(RunEnd { tally: run.runner.tally, is_cut_short })
+    }
+
+    /// Records the points of the experiments that run. All shares of a run record the same.
+    fn record_points(&self) -> Result<(), RunError> {
+        let mut running = self.files.clone();
+        running.retain(|file| {
+            self.experiments.iter().any(|planned| planned.id == file.id && planned.repeats > 0)
+        });
+        self.overrides.let_follow(&mut running);
+        Ok(DefinedPoints::record(&self.out, &running)?)
     }
 }
 

@@ -11,6 +11,7 @@ use crate::measure::{TrialLauncher, skipped};
 use crate::model::result::{OUTDATED, Provenance, TrialResult};
 use crate::model::trial::{StoreKind, Trial};
 use crate::results::files::files;
+use crate::spec::defined::DefinedPoints;
 use crate::spec::kept;
 use crate::systems::command_files::{self, Outputs};
 use distkv_store::system::generated;
@@ -128,6 +129,7 @@ impl Plan {
         let outdated = results.iter().filter(|result| is_outdated(result));
         let affected: BTreeSet<_> = outdated.map(|result| &result.trial.experiment).collect();
         let copy = new_copy(&self.out).map_err(failed(&self.out.join(OUTDATED)))?;
+        DefinedPoints::copy(&self.out, &copy)?;
         for result in results.iter().filter(|one| affected.contains(&one.trial.experiment)) {
             result.write(&copy.join("trials"))?;
         }

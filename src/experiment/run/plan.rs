@@ -16,7 +16,6 @@ use crate::results::effort::{Efforts, budget_text, exact_budget_text};
 use crate::spec::figure::{FigureKind, FigureSpec};
 use crate::spec::folder::DEFAULT_EXPERIMENTS_DIR;
 use crate::spec::overrides::Overrides;
-use crate::spec::recorded::WorkloadSource;
 use crate::spec::{Experiment, SpecError, seed_of_repeat};
 use std::collections::{BTreeMap, BTreeSet};
 use std::path::{Path, PathBuf};
@@ -358,7 +357,7 @@ impl Plan {
             known.extend(self.files.iter().filter_map(whole));
         }
         let points = |one: &Experiment| {
-            let all = one.points(WorkloadSource::Files).unwrap_or_default();
+            let all = one.points().unwrap_or_default();
             Vec::from_iter(all.iter().map(|point| (one.id.clone(), point.point_key())))
         };
         let (points, ids) = (known.iter().flat_map(points).collect::<BTreeSet<_>>(), self.ids());

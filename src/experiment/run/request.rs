@@ -7,7 +7,6 @@ use crate::model::trial::Trial;
 use crate::results::effort::exact_budget_text;
 use crate::spec::folder::DEFAULT_EXPERIMENTS_DIR;
 use crate::spec::overrides::Overrides;
-use crate::spec::recorded::WorkloadSource;
 use crate::spec::selection::CHAPTER;
 use crate::spec::{Experiment, PROFILES, SpecError, first_round};
 use std::collections::BTreeMap;
@@ -183,7 +182,7 @@ impl Request {
 
     /// The experiments that are asked for, as in their files.
     pub(super) fn chosen(&self) -> Result<Vec<Experiment>, PlanError> {
-        let all = Experiment::all_in(&self.experiments, WorkloadSource::Files)?;
+        let all = Experiment::all_in(&self.experiments)?;
         let only = || self.only.iter().map(|name| name.trim());
         if let Some(name) = only().find(|name| !all.iter().any(|one| one.is_selected(&all, name))) {
             let remedy = "'distkv reproduce --list' lists them";

@@ -1,23 +1,23 @@
 //! The built-in experiments, and the order in which experiments are run and shown.
 
+use super::defaults::PointSource;
 use super::folder::{DEFAULT_EXPERIMENTS_DIR, ENGINEERING};
-use super::recorded::WorkloadSource;
 use super::{BUILT_IN, Experiment, SpecError};
+use crate::model::parallel;
 use std::ffi::OsStr;
 use std::path::Path;
 
 impl Experiment {
     /// Returns the built-in experiments in their order.
     pub fn built_in() -> Result<Vec<Self>, SpecError> {
-        Self::built_in_for(WorkloadSource::Files)
+        Self::built_in_for(PointSource::File)
     }
 
-    pub(super) fn built_in_for(workloads: WorkloadSource<'_>) -> Result<Vec<Self>, SpecError> {
-        let mut experiments = Vec::new();
-        for (file, text) in BUILT_IN {
-            experiments.extend(Self::from_toml(file, text)?.with_supplement(workloads)?);
-        }
-        Ok(in_order(experiments, Path::new(DEFAULT_EXPERIMENTS_DIR)))
+    pub(super) fn built_in_for(source: PointSource<'_>) -> Result<Vec<Self>, SpecError> {
+        let parsed = parallel::try_map(BUILT_IN, |(file, text)| {
+            Self::from_toml(file, text)?.with_supplement(source)
+        })?;
+        Ok(in_order(parsed.into_iter().flatten().collect(), Path::new(DEFAULT_EXPERIMENTS_DIR)))
     }
 
     /// Returns true if a built-in file has the id of this experiment's file.

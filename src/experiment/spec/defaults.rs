@@ -4,14 +4,13 @@ use super::assignment::convert_units;
 use super::break_even;
 use super::figure::FigureSpec;
 use super::layout::{Layout, varied};
-use super::recorded::WorkloadSource;
 use super::{Experiment, PROFILES, SpecError, Values, parameter_names, unknown_key};
 use crate::model::metric::{Metric, Statistic};
 use crate::model::parameters::{Parameter, Parameters};
 use crate::model::quantity;
 use crate::model::trial::Trial;
 use serde_json::json;
-use std::collections::BTreeSet;
+use std::collections::{BTreeMap, BTreeSet};
 
 /// What a default figure shows.
 #[derive(Clone, Copy)]
@@ -71,9 +70,18 @@ const USUAL_AXES: [&str; 10] = [
 const GAIN: &str = "gain";
 const SENT: &str = "sent";
 
+/// Where the points come from that decide an experiment's default figures.
+#[derive(Clone, Copy, Debug)]
+pub(super) enum PointSource<'a> {
+    /// The expansion of its file, before a run.
+    File,
+    /// Its own among these trials of a run. No file is expanded, and no workload is read.
+    Measured(&'a [&'a Trial]),
+}
+
 impl Experiment {
     /// Gives the experiment all that its file leaves out.
-    pub(super) fn fill_in(&mut self, workloads: WorkloadSource<'_>) -> Result<(), SpecError> {
+    pub(super) fn fill_in(&mut self, source: PointSource<'_>) -> Result<(), SpecError> {
         if self.title.is_empty() {
             self.title = self.name().to_owned();
         }
@@ -83,18 +91,24 @@ impl Experiment {
         if self.has_figures && self.claims.is_empty() {
             return Ok(());
         }
-        let mut tables = Vec::new();
-        for name in PROFILES {
-            tables.extend(self.clone().under_profile(name)?.combinations()?);
-        }
-        // A combination that is no trial is reported when it is to run.
-        let points: Vec<Parameters> =
-            tables.iter().flat_map(|table| self.point(table.clone(), workloads)).collect();
+        let profiled = PROFILES.iter().map(|name| self.clone().under_profile(name));
+        let profiled: Vec<Self> = profiled.collect::<Result<_, _>>()?;
+        let planned = match source {
+            PointSource::File => readable_points(&profiled)?,
+            PointSource::Measured(_) => Vec::new(),
+        };
         if !self.has_figures {
-            self.add_default_figures(&tables, &points);
+            let keys = profiled.iter().flat_map(Self::written_keys).collect();
+            match source {
+                PointSource::File => self.add_default_figures(&keys, &planned),
+                PointSource::Measured(trials) => {
+                    let measured = self.measured_points(trials.iter().copied());
+                    self.add_default_figures(&keys, &measured);
+                }
+            }
         }
         for (mut claim, number) in std::mem::take(&mut self.claims).into_iter().zip(1..) {
-            self.complete_claim(&mut claim, number, &points)?;
+            self.complete_claim(&mut claim, number, &planned)?;
             self.claims.push(claim);
         }
         Ok(())
@@ -102,26 +116,32 @@ impl Experiment {
 
     /// Returns an experiment with the default figures, for stored `trials` that no file defines.
     pub fn from_trials<'a>(id: &str, trials: impl Iterator<Item = &'a Trial>) -> Self {
-        let mut points: Vec<Parameters> = trials
-            .filter(|trial| trial.experiment == id)
-            .map(|trial| Parameters { seed: 0, ..trial.config.clone() })
-            .collect();
-        points.sort_by_cached_key(Parameters::point_key);
-        points.dedup();
         let (file, id, title) = (format!("{id}.toml"), id.to_owned(), id.to_owned());
         let mut experiment = Self { file, id, title, is_undefined: true, ..Self::default() };
-        let written = USUAL_AXES.map(|key| (key.to_owned(), toml::Value::from(true)));
-        experiment.add_default_figures(&[written.into()], &points);
+        let points = experiment.measured_points(trials);
+        experiment.add_default_figures(&USUAL_AXES.map(str::to_owned).into(), &points);
         experiment
     }
 
-    /// Adds the figures and the table of a sweep. The `tables` have the keys that a file sets.
-    fn add_default_figures(&mut self, tables: &[Values], points: &[Parameters]) {
+    /// The distinct points of its own among `trials`.
+    fn measured_points<'a>(&self, trials: impl Iterator<Item = &'a Trial>) -> Vec<Parameters> {
+        let own = trials.filter(|trial| trial.experiment == self.id);
+        let distinct: BTreeMap<String, &Parameters> =
+            own.map(|trial| (trial.point_key(), &trial.config)).collect();
+        distinct.into_values().map(|point| Parameters { seed: 0, ..point.clone() }).collect()
+    }
+
+    /// Adds the figures and the table of a sweep, if there are `points`.
+    fn add_default_figures(&mut self, written_keys: &BTreeSet<String>, points: &[Parameters]) {
+        self.disks.get_or_insert_default();
+        if points.is_empty() {
+            return;
+        }
         let copies = points.iter().filter(|point| point.policy == "replicate").count();
         if (1..points.len()).contains(&copies) {
             self.baseline.get_or_insert("replicate".to_owned());
         }
-        let layout = Layout::of(tables, points, self.baseline.as_deref(), None);
+        let layout = Layout::of(written_keys, points, self.baseline.as_deref(), None);
         self.figures = self.default_figures(&layout, points, &FIGURES);
         if self.baseline.is_some()
             && let Some(figure) =
@@ -129,7 +149,6 @@ impl Experiment {
         {
             self.figures.push(figure);
         }
-        self.disks.get_or_insert_default();
     }
 
     /// The figures of `--x` and `--metric` for its own among `trials`; none if it has no trial.
@@ -139,10 +158,7 @@ impl Experiment {
         x: Option<&str>,
         metrics: &[Metric],
     ) -> Result<Vec<FigureSpec>, String> {
-        let points: Vec<Parameters> = trials
-            .filter(|trial| trial.experiment == self.id)
-            .map(|trial| Parameters { seed: 0, ..trial.config.clone() })
-            .collect();
+        let points = self.measured_points(trials);
         if points.is_empty() {
             return Ok(Vec::new());
         }
@@ -155,12 +171,8 @@ impl Experiment {
                  all_p99"
             ));
         }
-        let layout = Layout::of(
-            &self.combinations().unwrap_or_default(),
-            &points,
-            self.baseline.as_deref(),
-            x.as_deref(),
-        );
+        let layout =
+            Layout::of(&self.written_keys(), &points, self.baseline.as_deref(), x.as_deref());
         let mut figures = Vec::new();
         if metrics.is_empty() {
             figures = self.default_figures(&layout, &points, &FIGURES);
@@ -311,6 +323,22 @@ impl Experiment {
         }
         Ok(())
     }
+}
+
+/// The points of one experiment under its profiles. A combination that is no point is left out, and
+/// is reported when it is to run.
+fn readable_points(profiled: &[Experiment]) -> Result<Vec<Parameters>, SpecError> {
+    let mut points = Vec::new();
+    for (index, experiment) in profiled.iter().enumerate() {
+        let is_repeated = profiled[..index].iter().any(|earlier| {
+            (&earlier.fixed, &earlier.axes, &earlier.cases)
+                == (&experiment.fixed, &experiment.axes, &experiment.cases)
+        });
+        if !is_repeated {
+            points.extend(experiment.readable_combinations()?.into_iter().map(|one| one.point));
+        }
+    }
+    Ok(points)
 }
 
 /// What the parameter `x` is called in a title.

@@ -1,9 +1,9 @@
 //! Parses the text of an experiment file, and refuses one that contradicts itself.
 
 use super::assignment::convert_units;
+use super::defaults::PointSource;
 use super::figure::FigureSpec;
 use super::panel::Panel;
-use super::recorded::WorkloadSource;
 use super::selection::SECTION_PREFIX;
 use super::{DiskFailures, Experiment, SpecError, points, stored_keys, unknown_key};
 use distkv_store::system::quoting::one_line;
@@ -14,7 +14,7 @@ use toml::de::{DeTable, Deserializer};
 impl Experiment {
     /// Parses the text of an experiment file, and returns its main experiment.
     pub fn parse(file: &str, text: &str) -> Result<Self, SpecError> {
-        Self::from_toml(file, text)?.completed(WorkloadSource::Files)
+        Self::from_toml(file, text)?.completed(PointSource::File)
     }
 
     /// The experiment as it is written, without the defaults that follow from its points.
@@ -32,9 +32,8 @@ impl Experiment {
         Ok(Self { file: file.to_owned(), is_section, has_repeats, has_figures, ..written })
     }
 
-    /// Checks the experiment, converts its units and fills in its defaults. The `workloads` decide
-    /// the default figures and the points that its predictions may name.
-    pub(super) fn completed(mut self, workloads: WorkloadSource<'_>) -> Result<Self, SpecError> {
+    /// Checks the experiment, converts its units and fills in its defaults.
+    pub(super) fn completed(mut self, source: PointSource<'_>) -> Result<Self, SpecError> {
         self.check_keys()?;
         self.title = one_line(&self.title);
         self.claim = one_line(&self.claim);
@@ -45,9 +44,12 @@ impl Experiment {
                 convert_units(key, value);
             }
         }
-        self.fill_in(workloads)?;
         self.check_baseline()?;
-        match self.report_problem() {
+        self.fill_in(source)?;
+        // An unfinished run may lack the trials of a default figure that the file names.
+        let has_all_figures = self.has_figures || matches!(source, PointSource::File);
+        let of_figures = || if has_all_figures { self.report_problem() } else { None };
+        match self.disks_problem().or_else(of_figures) {
             Some(reason) => Err(SpecError::Value { file: self.file, reason }),
             None => Ok(self),
         }
@@ -72,13 +74,16 @@ impl Experiment {
         }
     }
 
-    /// Names impossible disks, a sentence that cannot be filled, or a figure that is not there.
-    fn report_problem(&self) -> Option<String> {
+    fn disks_problem(&self) -> Option<String> {
         let DiskFailures { failure_rate, replacement_days } = self.disks.unwrap_or_default();
-        if !(0.0..=1.0).contains(&failure_rate) || !(1e-6..=365.0).contains(&replacement_days) {
-            let limits = "failure_rate is 0 to 1, and replacement_days above 0 up to 365";
-            return Some(format!("disks: {limits}"));
+        if (0.0..=1.0).contains(&failure_rate) && (1e-6..=365.0).contains(&replacement_days) {
+            return None;
         }
+        Some("disks: failure_rate is 0 to 1, and replacement_days above 0 up to 365".to_owned())
+    }
+
+    /// Names a sentence that cannot be filled, or a figure that is not there.
+    fn report_problem(&self) -> Option<String> {
         for (name, blocks) in
             [("answer", &self.answers), ("finding", &self.findings), ("catch", &self.catches)]
         {

@@ -1,9 +1,11 @@
 //! Resolves a path to experiments: those in a directory, the one in a file, or the built-in ones.
 
 use super::catalogue::in_order;
-use super::recorded::WorkloadSource;
+use super::defaults::PointSource;
 use super::{Experiment, SpecError};
 use crate::model::calibration::Calibration;
+use crate::model::parallel;
+use crate::model::trial::Trial;
 use crate::results::effort::Efforts;
 use std::collections::BTreeMap;
 use std::path::{Path, PathBuf};
@@ -29,23 +31,13 @@ impl Experiment {
     /// The path is a single file or a directory, whose subdirectory `engineering` is included. If
     /// the directory does not exist, or holds only a calibration or predictions, the built-in
     /// experiments are used. Experiment files can thus be changed or added without rebuilding the
-    /// binary. The `workloads` decide the default figures and the points that predictions may name.
+    /// binary.
     ///
     /// # Errors
     /// Returns a [`SpecError`] as [`Experiment::parse`] does, and also if a file cannot be read, a
     /// directory has no experiment, or two experiments have the same id.
-    pub fn all_in(path: &Path, workloads: WorkloadSource<'_>) -> Result<Vec<Self>, SpecError> {
-        let files = files_of(path)?;
-        let mut experiments = if files.is_empty() {
-            Self::built_in_for(workloads)?
-        } else {
-            let mut experiments = Vec::new();
-            for file in &files {
-                experiments.extend(read(file)?.with_supplement(workloads)?);
-            }
-            in_order(experiments, path)
-        };
-        check_ids(&experiments)?;
+    pub fn all_in(path: &Path) -> Result<Vec<Self>, SpecError> {
+        let mut experiments = Self::read_all(path, PointSource::File)?;
         let calibration = folder_of(path).join(CALIBRATION_FILE);
         if calibration.is_file() {
             let read = Calibration::read(&calibration);
@@ -54,6 +46,25 @@ impl Experiment {
                 experiment.calibrate(&costs)?;
             }
         }
+        Ok(experiments)
+    }
+
+    /// Like [`Self::all_in`], for presenting the `trials` of a run, which decide the default figures.
+    ///
+    /// It expands no experiment and reads no workload, so the result is not for planning a run.
+    pub fn all_for(path: &Path, trials: &[&Trial]) -> Result<Vec<Self>, SpecError> {
+        Self::read_all(path, PointSource::Measured(trials))
+    }
+
+    fn read_all(path: &Path, source: PointSource<'_>) -> Result<Vec<Self>, SpecError> {
+        let files = files_of(path)?;
+        let experiments = if files.is_empty() {
+            Self::built_in_for(source)?
+        } else {
+            let parsed = parallel::try_map(&files, |file| read(file)?.with_supplement(source))?;
+            in_order(parsed.into_iter().flatten().collect(), path)
+        };
+        check_ids(&experiments)?;
         Ok(experiments)
     }
 }
@@ -138,18 +149,14 @@ pub(super) const ENGINEERING: &str = "engineering";
 mod tests {
     use super::*;
 
-    fn all_in(path: &Path) -> Result<Vec<Experiment>, SpecError> {
-        Experiment::all_in(path, WorkloadSource::Files)
-    }
-
     #[test]
     fn a_path_means_what_is_there() {
         let dir = tempfile::tempdir().unwrap();
         let at = |name: &str| dir.path().join(name);
         let write = |name: &str, text: &str| std::fs::write(at(name), text).unwrap();
-        let error = |path: &Path| all_in(path).unwrap_err().to_string();
+        let error = |path: &Path| Experiment::all_in(path).unwrap_err().to_string();
         let ids = |path: &Path| {
-            let experiments = all_in(path).unwrap().into_iter();
+            let experiments = Experiment::all_in(path).unwrap().into_iter();
             experiments.map(|experiment| experiment.id).collect::<Vec<String>>()
         };
         let built_in_count = Experiment::built_in().unwrap().len();
@@ -165,7 +172,7 @@ mod tests {
             (ids(&at("one.toml")), ids(dir.path())),
             (ids(dir.path()), vec!["noise-floor".to_owned()])
         );
-        let experiment = &all_in(&at("one.toml")).unwrap()[0];
+        let experiment = &Experiment::all_in(&at("one.toml")).unwrap()[0];
         assert!(experiment.fixed.contains_key("costs"), "the costs beside it are its own");
         write("one (copy).toml", text);
         let copied = error(dir.path());

@@ -6,7 +6,6 @@
 //! copies are used.
 
 use super::folder::{CALIBRATION_FILE, DEFAULT_EXPERIMENTS_DIR, folder_of};
-use super::recorded::WorkloadSource;
 use super::traces::kept_name;
 use super::{BUILT_IN, BUILT_IN_CLAIMS, BUILT_IN_PRICES, Experiment, supplement};
 use crate::model::calibration::Calibration;
@@ -14,7 +13,6 @@ use crate::model::trial::{CALIBRATION, Parameters, Trial};
 use crate::results::atomic_file::{ResultError, write_generated};
 use crate::results::files::PACK_BYTES_MAX;
 
-use distkv_bench::Trace;
 use distkv_store::system::quoting::file_name_part;
 use distkv_store::system::text;
 use std::collections::{BTreeMap, BTreeSet};
@@ -49,16 +47,11 @@ pub fn in_place_of(out: &Path, given: &Path) -> Option<PathBuf> {
     ((is_moved || !has_original) && out.join(&copy).exists()).then_some(copy)
 }
 
-/// The experiments of which the folder `out` has readable copies.
-pub fn experiments(out: &Path, workloads: WorkloadSource<'_>) -> Vec<Experiment> {
-    folders(out).flat_map(|folder| Experiment::all_in(&folder, workloads)).flatten().collect()
-}
-
 /// The experiments of the run in `out` that now have one of the `ids`, each with that id. An
 /// experiment is recognised by the name of its file, and a supplement by that of its section.
 pub fn renamed(out: &Path, ids: &BTreeSet<&str>) -> BTreeMap<String, String> {
     let mut renamed = BTreeMap::new();
-    for copy in experiments(out, WorkloadSource::Files) {
+    for copy in folders(out).flat_map(|folder| Experiment::all_for(&folder, &[])).flatten() {
         let names = [copy.name().to_owned(), supplement::id_of(copy.name())];
         if !ids.contains(copy.id.as_str())
             && let Some(present) = names.into_iter().find(|name| ids.contains(name.as_str()))
@@ -92,7 +85,7 @@ pub(crate) fn write(
     if copy.is_ok_and(|copy| trials.iter().any(|trial| trial.config.costs == Some(copy.costs))) {
         files.remove(CALIBRATION_FILE);
     }
-    let mut earlier = Experiment::all_in(&to, WorkloadSource::Files).unwrap_or_default();
+    let mut earlier = Experiment::all_for(&to, &[]).unwrap_or_default();
     earlier.retain(|copy| Path::new(&copy.file).starts_with(&to));
     for experiment in experiments {
         if !trials.iter().any(|trial| trial.experiment == experiment.id) {
@@ -174,15 +167,6 @@ impl Experiment {
         }
         candidates.into_iter().find(|path| path.is_file())
     }
-}
-
-/// True if the folder `out` has a copy of the very workload file or trace of `point`.
-pub(super) fn has_workload_of(out: &Path, point: &Parameters) -> bool {
-    folders(out).any(|folder| match &point.trace {
-        Some(facts) => read::<Trace>(&folder.join(trace_file(point)))
-            .is_ok_and(|kept| kept.facts().digest == facts.digest),
-        None => read(&folder.join(workload_file(&point.workload))).ok() == point.workload_file,
-    })
 }
 
 /// The calibrations of which the folder `out` has copies, and the built-in one.

@@ -1,9 +1,9 @@
 //! The layout of a figure that no file defines: what is on its x axis, in its series and in its panels.
 
-use super::{Values, parameter_names};
+use super::parameter_names;
 use crate::model::parameters::{Parameter, Parameters};
 use std::cmp::Reverse;
-use std::collections::{BTreeMap, BTreeSet};
+use std::collections::{BTreeMap, BTreeSet, HashSet};
 
 /// The places of the varying parameters in a figure. The systems that are compared are the series, the
 /// first of their conditions is on x, and the second gives panels. Further ones join the series.
@@ -16,18 +16,17 @@ pub(super) struct Layout {
 
 impl Layout {
     pub fn of(
-        tables: &[Values],
+        written_keys: &BTreeSet<String>,
         points: &[Parameters],
         baseline: Option<&str>,
         asked_x: Option<&str>,
     ) -> Self {
         let all = Vec::from_iter(points.iter().map(Parameters::for_figures));
         let count = |keys: &[&str]| {
-            let rows =
-                all.iter().map(|one| Vec::from_iter(keys.iter().map(|key| one[*key].to_string())));
-            BTreeSet::from_iter(rows).len()
+            let rows = all.iter().map(|one| keys.iter().map(|key| &one[*key]).collect::<Vec<_>>());
+            rows.collect::<HashSet<_>>().len()
         };
-        let is_written = |key: &str| tables.iter().any(|table| table.contains_key(key));
+        let is_written = |key: &str| written_keys.contains(key);
         // A rate of 0 stands for no limit, which has no place among the numbers.
         let is_continuous = |key: &str| {
             let is_zero_plain = Parameter::named(key).zero.is_none();

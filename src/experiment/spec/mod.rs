@@ -9,6 +9,7 @@ mod break_even;
 mod catalogue;
 mod costs;
 mod defaults;
+pub(crate) mod defined;
 mod disks;
 pub mod figure;
 mod file;
@@ -21,7 +22,6 @@ pub mod overrides;
 pub mod panel;
 mod point_error;
 mod points;
-pub mod recorded;
 pub(crate) mod selection;
 mod sites;
 mod stored_keys;
@@ -40,7 +40,6 @@ pub use disks::DiskFailures;
 use distkv_core::rng::Rng;
 use distkv_store::system::quoting::one_line;
 use figure::FigureSpec;
-use recorded::WorkloadSource;
 use serde::Deserialize;
 use std::collections::{BTreeMap, BTreeSet};
 use std::ffi::OsStr;
@@ -294,7 +293,7 @@ impl Experiment {
             has == set || (has.is_number() && has.as_f64() == set.as_f64())
         };
         let is_plain = !set.is_array() && !set.is_object() && parameter_names().contains(&key);
-        Ok(!is_plain || self.points(WorkloadSource::Files)?.iter().any(is_set))
+        Ok(!is_plain || self.points()?.iter().any(is_set))
     }
 
     /// Overrides parameters with `key=value` assignments.
@@ -303,8 +302,12 @@ impl Experiment {
     /// must adapt the figures with [`Self::follow`]. Assignments that only narrow an axis, or
     /// select among the values that the cases give a key, produce no such trials.
     pub(crate) fn set_all(&mut self, assignments: &[String]) -> Result<bool, SpecError> {
+        if assignments.iter().all(|text| sets_repeats(text)) {
+            assignments.iter().try_for_each(|text| self.set(text))?;
+            return Ok(false);
+        }
         let point_keys = |experiment: &Self| -> Result<BTreeSet<String>, SpecError> {
-            let points = experiment.points(WorkloadSource::Files)?;
+            let points = experiment.points()?;
             Ok(points.iter().map(Parameters::point_key).collect())
         };
         let before = point_keys(self)?;
@@ -367,7 +370,7 @@ impl Experiment {
     ///
     /// The trials of one repetition share a workload seed and are therefore paired.
     pub fn trials(&self, seed: u64) -> Result<Vec<Trial>, SpecError> {
-        let points = self.points(WorkloadSource::Files)?;
+        let points = self.points()?;
         let mut order = Rng::new(seed ^ xxhash_rust::xxh3::xxh3_64(self.id.as_bytes()));
         let mut trials = Vec::new();
         for repeat in 0..self.repeats {
@@ -388,21 +391,21 @@ impl Experiment {
         Ok(trials)
     }
 
-    /// Returns the points under `profile`, with the overrides applied and without seeds. The set is
-    /// empty if they cannot be run.
-    pub fn points_under(&self, profile: &str, workloads: WorkloadSource<'_>) -> BTreeSet<String> {
+    /// Returns the keys of the points under `profile`, with the overrides applied. The set is empty
+    /// if they cannot be run.
+    pub fn points_under(&self, profile: &str) -> BTreeSet<String> {
         let points = self.clone().under_profile(profile).and_then(|mut profiled| {
             for assignment in &self.overridden {
                 profiled.set(assignment)?;
             }
-            profiled.points(workloads)
+            profiled.points()
         });
         points.unwrap_or_default().iter().map(Parameters::point_key).collect()
     }
 
-    /// Returns the points under the profiles `quick` and `paper` together.
-    pub fn all_points(&self, workloads: WorkloadSource<'_>) -> BTreeSet<String> {
-        PROFILES.iter().flat_map(|name| self.points_under(name, workloads)).collect()
+    /// Returns the keys of the points under the profiles `quick` and `paper` together.
+    pub fn all_points(&self) -> BTreeSet<String> {
+        PROFILES.iter().flat_map(|name| self.points_under(name)).collect()
     }
 }
 
@@ -545,7 +548,7 @@ mod tests {
             let mut experiment = Experiment::parse("x.toml", text).unwrap();
             let assignments: Vec<String> = assignments.iter().map(ToString::to_string).collect();
             let is_changed = experiment.set_all(&assignments).unwrap();
-            let points = experiment.points(WorkloadSource::Files).unwrap();
+            let points = experiment.points().unwrap();
             (is_changed, Vec::from_iter(points.iter().map(|point| point.clients)))
         };
         assert_eq!(clients(&["rate_mbit=0"]), (false, vec![9]));

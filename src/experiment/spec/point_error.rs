@@ -6,11 +6,6 @@ use super::traces::TooFewOperations;
 use distkv_bench::{OfferedLoad, TraceError, WorkloadError};
 use thiserror::Error;
 
-/// The error of [`Experiment::check_points`](super::Experiment::check_points).
-#[derive(Debug, Error)]
-#[error(transparent)]
-pub struct UnreadablePoint(pub(super) PointError);
-
 /// A combination of parameters, or a file that it names, cannot be read.
 #[derive(Debug, Error)]
 pub(super) enum PointError {

@@ -2,12 +2,11 @@
 //! from its parameters.
 
 use super::assignment::{Assignment, check_type};
-use super::point_error::{PointError, UnreadablePoint};
-use super::recorded::{WorkloadContents, WorkloadSource};
-use super::{Experiment, PROFILES, SpecError, Values, parameter_names};
+use super::point_error::PointError;
+use super::{Experiment, SpecError, Values, parameter_names};
 use crate::model::trial::faults::Fault;
 use crate::model::trial::{Parameters, STORE_NAMES, TrialKind, workload};
-use distkv_bench::{OfferedLoad, Workload, WorkloadWarning};
+use distkv_bench::{OfferedLoad, TraceFacts, Workload, WorkloadWarning};
 use distkv_core::netem::LinkModel;
 use distkv_core::types::Code;
 use std::collections::BTreeSet;
@@ -28,40 +27,22 @@ pub(super) struct Combination {
     pub point: Parameters,
 }
 
+/// The contents that a point's workload name stands for. A built-in workload has neither field.
+struct WorkloadContents {
+    file: Option<Workload>,
+    trace: Option<TraceFacts>,
+}
+
 /// The parameters of trials, and the keys from which `records` follows.
 pub(super) fn keys_of_files() -> BTreeSet<String> {
     parameter_names().into_iter().chain([DATA_BYTES, RECORDS_MAX].map(str::to_owned)).collect()
 }
 
 impl Experiment {
-    /// The experiment as versions without the parameter `links` read its file.
-    #[must_use]
-    pub fn with_former_links(mut self) -> Self {
-        self.fixed.entry("links".to_owned()).or_insert("egress".into());
-        self.fixed
-            .entry("datagram_bytes".to_owned())
-            .or_insert(Parameters::default().datagram_bytes.into());
-        self
-    }
-
-    /// True if the file names the parameter `peak`.
-    #[must_use]
-    pub fn asks_for_peaks(&self) -> bool {
-        let of_profiles =
-            self.profile.values().flat_map(|profile| profile.cases.iter().chain([&profile.fixed]));
-        of_profiles.chain(&self.cases).chain([&self.fixed]).any(|table| table.contains_key("peak"))
-    }
-
-    /// The experiment as versions without the parameter `peak` had it.
-    #[must_use]
-    pub fn without_peaks(mut self) -> Self {
-        let profiles = self.profile.values_mut();
-        let of_profiles =
-            profiles.flat_map(|profile| profile.cases.iter_mut().chain([&mut profile.fixed]));
-        for table in of_profiles.chain(&mut self.cases).chain([&mut self.fixed]) {
-            table.remove("peak");
-        }
-        self
+    /// The keys that it sets or varies.
+    pub(super) fn written_keys(&self) -> BTreeSet<String> {
+        let of_cases = self.cases.iter().flat_map(Values::keys);
+        self.fixed.keys().chain(self.axes.keys()).chain(of_cases).cloned().collect()
     }
 
     /// The parameters of each case, without the axes.
@@ -89,19 +70,16 @@ impl Experiment {
     }
 
     /// The distinct points. One that cannot be run is an error.
-    pub(crate) fn points(
-        &self,
-        workloads: WorkloadSource<'_>,
-    ) -> Result<Vec<Parameters>, SpecError> {
+    pub(crate) fn points(&self) -> Result<Vec<Parameters>, SpecError> {
         let invalid = |reason: String| SpecError::Value { file: self.id.clone(), reason };
         let mut seen = BTreeSet::new();
         let mut points = Vec::new();
         for table in self.combinations()? {
-            let point = self.point(table, workloads).map_err(|error| invalid(error.to_string()))?;
+            let point = self.point(table).map_err(|error| invalid(error.to_string()))?;
             if let Some(problem) = point.problem() {
                 return Err(invalid(problem));
             }
-            if seen.insert(serde_json::json!(point).to_string()) {
+            if seen.insert(point.point_key()) {
                 points.push(point);
             }
         }
@@ -112,7 +90,7 @@ impl Experiment {
     pub(super) fn readable_combinations(&self) -> Result<Vec<Combination>, SpecError> {
         let mut readable = Vec::new();
         for table in self.combinations()? {
-            if let Ok(point) = self.point(table.clone(), WorkloadSource::Files) {
+            if let Ok(point) = self.point(table.clone()) {
                 readable.push(Combination { table, point });
             }
         }
@@ -139,15 +117,11 @@ impl Experiment {
     }
 
     /// The trial of one combination, which may still be impossible.
-    pub(super) fn point(
-        &self,
-        mut table: Values,
-        workloads: WorkloadSource<'_>,
-    ) -> Result<Parameters, PointError> {
+    pub(super) fn point(&self, mut table: Values) -> Result<Parameters, PointError> {
         complete_cluster(&mut table);
         self.complete_sites(&mut table)?;
         let name = table.get("workload").and_then(Value::as_str).unwrap_or_default().to_owned();
-        let contents = self.workload_contents(&name, &table, workloads)?;
+        let contents = self.workload_contents(&name, &table)?;
         let is_resized = table.get("resize_records").and_then(Value::as_bool) == Some(true);
         let mut named = contents.file.clone();
         // A core workload that is named by its letter keeps the default number of records.
@@ -176,15 +150,9 @@ impl Experiment {
         &self,
         name: &str,
         table: &Values,
-        workloads: WorkloadSource<'_>,
     ) -> Result<WorkloadContents, PointError> {
         let operations = number(table, "trace_operations").as_u64().unwrap_or(0);
         let speed = number(table, "trace_speed").as_f64().unwrap_or(0.0);
-        if let WorkloadSource::Recorded(recorded) = workloads
-            && let Some(contents) = recorded.contents(&self.id, name, operations, speed)
-        {
-            return Ok(contents);
-        }
         if let Some(trace) = self.trace(name, operations, speed)? {
             return Ok(WorkloadContents { file: None, trace: Some(trace) });
         }
@@ -204,17 +172,6 @@ impl Experiment {
             return Ok(None);
         };
         Ok(Some(Workload { file: name.to_owned(), ..workload }))
-    }
-
-    /// Checks that each combination of its parameters, under any profile, gives a point.
-    pub fn check_points(&self, workloads: WorkloadSource<'_>) -> Result<(), UnreadablePoint> {
-        for name in PROFILES {
-            let Ok(profiled) = self.clone().under_profile(name) else { continue };
-            for table in profiled.combinations().unwrap_or_default() {
-                self.point(table, workloads).map_err(UnreadablePoint)?;
-            }
-        }
-        Ok(())
     }
 
     /// The file of the workload `name`, beside the experiment's file or in the working directory. As in

@@ -2,7 +2,6 @@
 
 use super::assignment::SITES;
 use super::point_error::PointError;
-use super::recorded::WorkloadSource;
 use super::{Experiment, PROFILES, Values, kept};
 use crate::model::sites::{RoundTrips, SiteLayout, site_list};
 use std::collections::BTreeSet;
@@ -60,10 +59,7 @@ impl Experiment {
         let variants = profiles.chain([self.clone()]);
         let mut tables: Vec<Values> =
             variants.flat_map(|variant| variant.combinations().unwrap_or_default()).collect();
-        tables.retain(|table| {
-            table.contains_key(ROUND_TRIPS)
-                && self.point(table.clone(), WorkloadSource::Files).is_ok()
-        });
+        tables.retain(|table| table.contains_key(ROUND_TRIPS) && self.point(table.clone()).is_ok());
         let names: BTreeSet<&str> =
             tables.iter().filter_map(|table| table[ROUND_TRIPS].as_str()).collect();
         let mut files = Vec::new();

@@ -3,7 +3,7 @@
 //! The block becomes an experiment of its own, without figures. Its trials therefore have another id
 //! than those of the file's experiment, and enter none of its figures, tables or sentences.
 
-use super::recorded::WorkloadSource;
+use super::defaults::PointSource;
 use super::{Experiment, Profile, SpecError, Values, first_round};
 use crate::model::metric::Metric;
 use serde::Deserialize;
@@ -22,11 +22,8 @@ pub struct Supplement {
 
 impl Experiment {
     /// Completes the experiment of a file, and returns it with that of its supplement, if any.
-    pub(super) fn with_supplement(
-        self,
-        workloads: WorkloadSource<'_>,
-    ) -> Result<Vec<Self>, SpecError> {
-        let mut main = self.completed(workloads)?;
+    pub(super) fn with_supplement(self, source: PointSource<'_>) -> Result<Vec<Self>, SpecError> {
+        let mut main = self.completed(source)?;
         let Some(Supplement { turns, fixed, axes, cases, claims }) = main.supplement.take() else {
             return Ok(vec![main]);
         };
@@ -51,7 +48,7 @@ impl Experiment {
             claims,
             ..Self::default()
         };
-        Ok(vec![main, supplement.completed(workloads)?])
+        Ok(vec![main, supplement.completed(source)?])
     }
 }
 
@@ -71,7 +68,7 @@ mod tests {
 
     fn parsed(block: &str) -> Result<Vec<Experiment>, SpecError> {
         let text = format!("id = 'chapter-x'\nfixed.clients = 3\n[supplement]\n{block}");
-        Experiment::from_toml("x.toml", &text)?.with_supplement(WorkloadSource::Files)
+        Experiment::from_toml("x.toml", &text)?.with_supplement(PointSource::File)
     }
 
     #[test]

@@ -62,7 +62,6 @@ impl Experiment {
 #[cfg(test)]
 mod tests {
     use super::*;
-    use crate::spec::recorded::WorkloadSource;
 
     /// An experiment with these lines after `repeats`.
     fn read(rest: &str) -> Result<Experiment, SpecError> {
@@ -106,10 +105,7 @@ mod tests {
              x = \"rate_mbit\"\ny = \"throughput\"\nonly = { value_bytes = [1024] }\n",
         );
         assert_eq!(written.trials(1).unwrap(), plain.trials(1).unwrap());
-        assert_eq!(
-            written.points_under("quick", WorkloadSource::Files),
-            plain.points_under("quick", WorkloadSource::Files)
-        );
+        assert_eq!(written.points_under("quick"), plain.points_under("quick"));
         assert_eq!(written.figures, plain.figures);
         let error = parsed("figures = []\n[fixed]\nvalue_bytes = \"64XB\"").trials(1).unwrap_err();
         assert!(error.to_string().contains("KiB"), "{error}");

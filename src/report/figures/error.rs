@@ -11,7 +11,8 @@ pub enum FigureError {
     #[error(
         "figure {id}: results {one} and {other} are the same point but differ in a parameter; \
          name it in the figure's series, facet or only, or give each profile or --set its own \
-         --out directory"
+         --out directory; if its file was edited since a run of version 0.1.2, repeat that \
+         run's command with --keep"
     )]
     Mixed { id: String, one: String, other: String },
     #[error(transparent)]

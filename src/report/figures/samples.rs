@@ -5,7 +5,7 @@ use crate::points::PointTable;
 use crate::trials::Trial;
 use distkv_experiment::quantity::CLIENTS_COUNT;
 use distkv_experiment::sample::sample;
-use distkv_experiment::{Experiment, TrialResult, WorkloadSource};
+use distkv_experiment::{Experiment, TrialResult};
 use std::path::{Path, PathBuf};
 
 pub fn figures_of(experiments: &[Experiment], results: &[TrialResult]) -> Vec<Figure> {
@@ -29,7 +29,7 @@ pub fn published_run(folder: &str) -> PathBuf {
 
 pub fn published_experiments(folder: &str) -> Vec<Experiment> {
     let copies = published_run(folder).join("definitions/experiments");
-    Experiment::all_in(&copies, WorkloadSource::Files).unwrap()
+    Experiment::all_in(&copies).unwrap()
 }
 
 fn with_figures(mut experiments: Vec<Experiment>, ids: &[&str]) -> (Vec<Experiment>, Vec<Figure>) {

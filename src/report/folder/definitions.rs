@@ -9,7 +9,7 @@ use crate::trials::Trial;
 use distkv_experiment::folder::{DEFAULT_EXPERIMENTS_DIR, folder_of};
 use distkv_experiment::{
     BUILT_IN_CLAIMS, BUILT_IN_PRICES, ClaimPoints, Experiment, Plan, PlanError, Request,
-    WorkloadSource, kept,
+    Trial as PlannedTrial, kept,
 };
 use distkv_store::system::quoting::file_name_part;
 use std::collections::{BTreeMap, BTreeSet};
@@ -31,7 +31,7 @@ impl Definitions {
     /// Reads the experiments at `path`, together with the accompanying predictions and prices, or
     /// the built-in ones if there are none.
     pub fn read(path: &Path) -> Result<Self, FolderError> {
-        Self::read_with(path, WorkloadSource::Files)
+        Self::with_claims(path, Experiment::all_in(path)?)
     }
 
     /// Reads the prices that accompany the experiments at `path`, or the built-in prices if there
@@ -101,12 +101,13 @@ impl Definitions {
         Ok(())
     }
 
-    /// Like [`Self::read`], with these `workloads`.
-    pub(super) fn read_with(
-        path: &Path,
-        workloads: WorkloadSource<'_>,
-    ) -> Result<Self, FolderError> {
-        let experiments = Experiment::all_in(path, workloads)?;
+    /// Like [`Self::read`], for presenting `trials`.
+    fn read_for(path: &Path, trials: &[&PlannedTrial]) -> Result<Self, FolderError> {
+        Self::with_claims(path, Experiment::all_for(path, trials)?)
+    }
+
+    /// Adds the predictions and the prices to the `experiments` at `path`.
+    fn with_claims(path: &Path, experiments: Vec<Experiment>) -> Result<Self, FolderError> {
         let mut claims = read_beside(path, "claims.toml", BUILT_IN_CLAIMS, Claims::parse)?;
         for experiment in &experiments {
             if experiment.claims.is_empty() {
@@ -124,17 +125,21 @@ impl Definitions {
 
     /// The definitions for `trials`, which are in `dir`. Each experiment and its claims are from the
     /// path that it was run from. All else is from the first of these paths, whichever was run last:
-    /// from the default one if any experiment was run from there.
+    /// from the default one if any experiment was run from there. A `given` path replaces them all.
     pub(super) fn for_run(
         dir: &Path,
+        given: Option<&Path>,
         trials: &[Trial],
-        workloads: WorkloadSource<'_>,
         notice: &dyn Fn(&str),
     ) -> Result<Self, FolderError> {
+        let trials: Vec<&PlannedTrial> = trials.iter().map(|trial| &trial.result().trial).collect();
+        if let Some(path) = given {
+            return Self::read_for(path, &trials);
+        }
         let default_dir = Path::new(DEFAULT_EXPERIMENTS_DIR);
         let state = RunState::read(dir)?;
         let mut paths_by_id = BTreeMap::new();
-        for id in trials.iter().map(Trial::experiment) {
+        for id in trials.iter().map(|trial| trial.experiment.as_str()) {
             paths_by_id
                 .insert(id, state.option(id, "--experiments").map_or(default_dir, Path::new));
         }
@@ -147,10 +152,10 @@ impl Definitions {
             claims: Claims { claims: Vec::new() },
             prices: Prices::built_in()?,
         };
-        for path in paths {
+        for &path in &paths {
             let copy = kept::in_place_of(dir, path).map(|copy| dir.join(copy));
             let Some(mut found) =
-                Self::read_or_default(copy.as_deref().unwrap_or(path), workloads, notice)
+                Self::read_or_default(copy.as_deref().unwrap_or(path), &trials, notice)
             else {
                 continue;
             };
@@ -162,9 +167,14 @@ impl Definitions {
             }
             definitions.adopt(found, |id| paths_by_id.get(id).copied().unwrap_or(first) == path);
         }
-        for (id, path) in paths_by_id {
-            if !definitions.experiments.iter().any(|experiment| experiment.id == id) {
-                definitions.adopt_from_copy(&dir.join(kept::copies_of(path)), id, workloads);
+        paths_by_id.retain(|id, _| definitions.experiments.iter().all(|known| known.id != *id));
+        for path in paths {
+            let lacking: Vec<&str> =
+                paths_by_id.iter().filter(|(_, own)| **own == path).map(|(id, _)| *id).collect();
+            if !lacking.is_empty()
+                && let Ok(copy) = Self::read_for(&dir.join(kept::copies_of(path)), &trials)
+            {
+                definitions.adopt_from_copy(copy, &lacking);
             }
         }
         definitions.make_figure_ids_unique();
@@ -174,23 +184,19 @@ impl Definitions {
     /// The definitions at `path` or, if it is missing or broken, those at the default path.
     fn read_or_default(
         path: &Path,
-        workloads: WorkloadSource<'_>,
+        trials: &[&PlannedTrial],
         notice: &dyn Fn(&str),
     ) -> Option<Self> {
         let default_dir = Path::new(DEFAULT_EXPERIMENTS_DIR);
         if path == default_dir || path.exists() {
-            match Self::read_with(path, workloads) {
+            match Self::read_for(path, trials) {
                 Ok(definitions) => return Some(definitions),
                 Err(error) => notice(&error.to_string()),
             }
         } else {
             notice(&format!("{}: not found", path.display()));
         }
-        if path == default_dir {
-            None
-        } else {
-            Self::read_or_default(default_dir, workloads, notice)
-        }
+        if path == default_dir { None } else { Self::read_or_default(default_dir, trials, notice) }
     }
 
     /// Takes from `other` all about the experiments whose id `is_wanted`.
@@ -201,15 +207,16 @@ impl Definitions {
         self.claims.claims.extend(other.claims.claims);
     }
 
-    /// Takes the experiment `id`, whose original is gone, from the copies in `folder`. Its claims
+    /// Takes the experiments `ids`, whose originals are gone, from a run's `copy`. Their claims
     /// replace those of the same names, which have moved to other experiments since.
-    fn adopt_from_copy(&mut self, folder: &Path, id: &str, workloads: WorkloadSource<'_>) {
-        let Ok(mut copy) = Self::read_with(folder, workloads) else { return };
+    fn adopt_from_copy(&mut self, mut copy: Self, ids: &[&str]) {
         copy.experiments.iter_mut().for_each(older_runs::migrate_names);
-        for stored in copy.claims.claims.iter().filter(|stored| stored.experiment == id) {
-            self.claims.claims.retain(|claim| claim.name != stored.name);
+        for id in ids {
+            for stored in copy.claims.claims.iter().filter(|stored| stored.experiment == *id) {
+                self.claims.claims.retain(|claim| claim.name != stored.name);
+            }
         }
-        self.adopt(copy, |other| other == id);
+        self.adopt(copy, |id| ids.contains(&id));
     }
 
     /// Figures are stored by their ids, which are unique only among the files of one path.

@@ -12,7 +12,7 @@ use crate::render::plot::Theme;
 use crate::trials::Trial;
 use distkv_experiment::atomic_file::write_generated;
 use distkv_experiment::metric::Metric;
-use distkv_experiment::{Experiment, WorkloadSource, trials_csv};
+use distkv_experiment::{Experiment, trials_csv};
 use std::path::{Path, PathBuf};
 
 /// Of the many figures of a sweep, those that its reader opens after the first.
@@ -201,7 +201,7 @@ impl RunFolder<'_> {
         write(Run {
             dir: self.dir,
             experiments: &self.definitions.experiments,
-            workloads: WorkloadSource::Recorded(&self.workloads),
+            defined: &self.defined,
             claims: &self.definitions.claims,
             prices: &self.definitions.prices,
             trials: &self.trials,

@@ -37,8 +37,8 @@ pub enum FolderError {
     Benchmark { file: PathBuf, source: BenchFileError },
     #[error("{dir}: no results; run 'distkv reproduce --out DIR' first, or pass --results DIR")]
     NoResults { dir: PathBuf },
-    #[error("{dir}: its sweep has no results yet; run the sweep again to resume it")]
-    EmptySweep { dir: PathBuf },
+    #[error("{dir}: its last run has no results yet; repeat that command to resume it")]
+    OnlySuperseded { dir: PathBuf },
     #[error(
         "{dir}: no experiment file defines {}: pass its path to --experiments",
         .ids.join(", ")

@@ -6,7 +6,7 @@
 use super::{Definitions, FolderError, RunFolder};
 use crate::model::{CLAIM_REPEATS, Given, RunState, Unfinished, option_value, option_values};
 use distkv_experiment::atomic_file::ResultError;
-use distkv_experiment::{Experiment, Plan, Trial, TrialResult, WorkloadSource};
+use distkv_experiment::{Experiment, Plan, Trial, TrialResult};
 use std::collections::BTreeSet;
 use std::time::{Duration, Instant};
 
@@ -142,5 +142,5 @@ fn merged_options(experiment: &Experiment, later: &[Given], earlier: &[Given]) -
 fn selected_points(experiment: &Experiment, options: &[Given]) -> BTreeSet<String> {
     let Some(profile) = option_value(options, "--profile") else { return BTreeSet::new() };
     let overridden = option_values(options, "--set").into_iter().map(str::to_owned).collect();
-    Experiment { overridden, ..experiment.clone() }.points_under(profile, WorkloadSource::Files)
+    Experiment { overridden, ..experiment.clone() }.points_under(profile)
 }

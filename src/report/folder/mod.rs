@@ -26,7 +26,7 @@ pub use reproduction::compare_predictions;
 
 use crate::trials::Trial;
 use distkv_experiment::effort::Efforts;
-use distkv_experiment::{Overrides, RecordedWorkloads};
+use distkv_experiment::{DefinedPoints, Overrides};
 use std::path::Path;
 
 /// The results of a run, together with the definitions of its experiments.
@@ -35,7 +35,7 @@ pub struct RunFolder<'a> {
     definitions: Definitions,
     overrides: Overrides,
     efforts: Efforts,
-    workloads: RecordedWorkloads,
+    defined: DefinedPoints,
     /// The selected trials, including invalid ones.
     trials: Vec<Trial>,
     /// Invalid trials that were repeated.

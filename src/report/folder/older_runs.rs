@@ -1,11 +1,7 @@
-//! Reads the runs of versions up to 0.1.2: the defaults that their trials had, and the names by which
-//! their definitions refer to systems and bounds.
+//! Reads the names by which the definitions of versions up to 0.1.2 refer to systems and bounds.
 
-use super::RunFolder;
 use crate::figures::bounds::BANDWIDTH_BOUND;
-use crate::trials::Trial;
-use distkv_experiment::{Experiment, WorkloadSource, kept};
-use std::collections::BTreeSet;
+use distkv_experiment::Experiment;
 
 /// The values of `of` and `over` in the built-in files of those versions, with what they select.
 const SYSTEMS: [(&str, &str); 5] = [
@@ -25,45 +21,6 @@ const BOUNDS: [(&str, &str); 4] = [
     ("3+2", "EC 3+2"),
     ("3+2 via any node", "EC 3+2, any-node writes"),
 ];
-
-impl RunFolder<'_> {
-    /// Reads an experiment with the links that were the default when its trials ran, and without peaks
-    /// if its trials are older than these.
-    pub(super) fn keep_former_defaults(&mut self) {
-        let workloads = WorkloadSource::Recorded(&self.workloads);
-        for experiment in &mut self.definitions.experiments {
-            let trials: Vec<&Trial> =
-                self.trials.iter().filter(|trial| trial.experiment() == experiment.id).collect();
-            if trials.is_empty() {
-                continue;
-            }
-            let measured: BTreeSet<&str> = trials.iter().map(|trial| trial.point_key()).collect();
-            let measured_points = |version: &Experiment| {
-                let mut points = version.all_points(workloads);
-                points.retain(|point| measured.contains(point.as_str()));
-                points
-            };
-            if experiment.asks_for_peaks() && !trials.iter().any(|trial| trial.parameters().peak) {
-                *experiment = experiment.clone().without_peaks();
-                // Such a file also had other durations, which the folder's copy still has.
-                let matching = measured_points(experiment).len();
-                let better_copy = kept::experiments(self.dir, workloads).into_iter().find(|copy| {
-                    copy.id == experiment.id && measured_points(copy).len() > matching
-                });
-                if let Some(copy) = better_copy {
-                    *experiment = copy;
-                    migrate_names(experiment);
-                }
-            }
-            let former = experiment.clone().with_former_links();
-            let of_present = measured_points(experiment);
-            let of_former = measured_points(&former);
-            if of_present.len() < of_former.len() && of_present.is_subset(&of_former) {
-                *experiment = former;
-            }
-        }
-    }
-}
 
 /// Makes the sentences of a run's copy of an `experiment` select the systems that they are about.
 /// Bounds get their default names, except for those that share one entry of the legend.

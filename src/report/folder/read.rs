@@ -1,5 +1,5 @@
-//! Reads the folder of a run, and leaves out the trials that do not belong to its experiments as they
-//! are now defined.
+//! Reads the folder of a run. Its trials describe themselves, and the run has recorded which of them
+//! count, so experiment files only contribute figures, sentences and predictions.
 
 use super::{Definitions, FolderError, RunFolder};
 use crate::format::trials_text;
@@ -9,10 +9,9 @@ use distkv_core::config::NamedPolicy;
 use distkv_experiment::atomic_file::ResultError;
 use distkv_experiment::effort::Efforts;
 use distkv_experiment::{
-    DISTKV, Experiment, Overrides, RecordedWorkloads, SET_ASIDE, Sweep, TrialResult,
-    WorkloadSource, seed_of_repeat,
+    DISTKV, DefinedPoints, Experiment, Overrides, SET_ASIDE, TrialResult, seed_of_repeat,
 };
-use std::collections::BTreeSet;
+use std::collections::{BTreeMap, BTreeSet};
 use std::path::Path;
 
 impl<'a> RunFolder<'a> {
@@ -31,107 +30,18 @@ impl<'a> RunFolder<'a> {
         is_wanted: impl Fn(&TrialResult) -> bool,
         notice: &'a dyn Fn(&str),
     ) -> Result<Self, FolderError> {
-        let results = read_results(&dir.join("trials"), &is_wanted, notice)?;
-        let set_aside = read_results(&dir.join(SET_ASIDE), &is_wanted, notice)?;
-        if results.is_empty() {
-            return Err(FolderError::NoResults { dir: dir.to_owned() });
-        }
-        let trials: Vec<Trial> = results.into_iter().map(Trial::new).collect();
+        let defined = DefinedPoints::read(dir)?;
+        let trials = current_trials(dir, &defined, &is_wanted, notice)?;
+        let set_aside = read_trials(&dir.join(SET_ASIDE), &is_wanted, notice)?;
         note_unknown_policies(&trials, notice);
         let overrides = Overrides::read(dir)?;
-        let workloads = RecordedWorkloads::from_results(dir, trials.iter().map(Trial::result));
-        let source = WorkloadSource::Recorded(&workloads);
-        let mut definitions = match given {
-            Some(path) => Definitions::read_with(path, source)?,
-            None => Definitions::for_run(dir, &trials, source, notice)?,
-        };
-        for experiment in &mut definitions.experiments {
-            experiment.keep_costs_of(trials.iter().map(Trial::result));
-        }
+        let mut definitions = Definitions::for_run(dir, given, &trials, notice)?;
         overrides.let_follow(&mut definitions.experiments);
-        let mut folder = Self {
-            dir,
-            definitions,
-            overrides,
-            efforts: Efforts::read(dir)?,
-            workloads,
-            trials,
-            set_aside: set_aside.into_iter().map(Trial::new).collect(),
-            notice,
-        };
-        folder.note_unreadable_points();
-        folder.keep_former_defaults();
-        folder.remove_stale_trials();
-        if folder.trials.is_empty() {
-            return Err(FolderError::EmptySweep { dir: dir.to_owned() });
-        }
-        folder.remove_other_seeds()?;
+        let efforts = Efforts::read(dir)?;
+        let mut folder =
+            Self { dir, definitions, overrides, efforts, defined, trials, set_aside, notice };
         folder.resolve_unknown_experiments(given.is_some())?;
         Ok(folder)
-    }
-
-    /// An experiment without figures of its own gets those that its points call for, and so may lack
-    /// some if a point cannot be read.
-    fn note_unreadable_points(&self) {
-        let workloads = WorkloadSource::Recorded(&self.workloads);
-        for experiment in &self.definitions.experiments {
-            if self.trials.iter().any(|trial| trial.experiment() == experiment.id)
-                && let Err(error) = experiment.check_points(workloads)
-            {
-                (self.notice)(&format!(
-                    "{}: some figures may be missing: {error}",
-                    experiment.file
-                ));
-            }
-        }
-    }
-
-    /// Removes trials whose parameters are no longer in the file of their experiment, if other trials
-    /// match the file. The file was changed after they ran, and figures would show both in the same
-    /// points. The trials of an earlier sweep never stand for those of the present one.
-    fn remove_stale_trials(&mut self) {
-        for experiment in &self.definitions.experiments {
-            let id = &experiment.id;
-            let points = experiment.all_points(WorkloadSource::Recorded(&self.workloads));
-            let has_current_trials = self
-                .trials
-                .iter()
-                .any(|trial| trial.experiment() == id && points.contains(trial.point_key()));
-            if !has_current_trials && !Sweep::has_replaced_one(self.dir, experiment) {
-                continue;
-            }
-            let before = self.trials.len();
-            self.trials
-                .retain(|trial| trial.experiment() != id || points.contains(trial.point_key()));
-            let removed = before - self.trials.len();
-            if removed > 0 {
-                (self.notice)(&format!(
-                    "{id}: ignoring {} whose parameters are not in its file",
-                    trials_text(removed)
-                ));
-            }
-        }
-    }
-
-    /// Where runs with several seeds have measured the same repeat of a point, removes the trials of
-    /// all but the last run of that experiment.
-    fn remove_other_seeds(&mut self) -> Result<(), ResultError> {
-        for (id, options) in RunState::read(self.dir)?.options {
-            let Some(Ok(seed)) = option_value(&options, "--seed").map(str::parse) else { continue };
-            let has_other_seed = |trial: &Trial| {
-                trial.experiment() == id
-                    && trial.parameters().seed != seed_of_repeat(seed, trial.repeat())
-            };
-            let removed = self.trials.iter().filter(|trial| has_other_seed(trial)).count();
-            if removed > 0 && has_repeat_twice(&self.trials, &id) {
-                self.trials.retain(|trial| !has_other_seed(trial));
-                (self.notice)(&format!(
-                    "{id}: ignoring {removed} trials with seeds other than {seed}; to plot them, \
-                     run it again with their --seed"
-                ));
-            }
-        }
-        Ok(())
     }
 
     /// Derives the experiments that no file defines from their trials. If the user chose the
@@ -159,18 +69,72 @@ impl<'a> RunFolder<'a> {
     }
 }
 
-/// The wanted results in `folder`; none if it does not exist.
-fn read_results(
+/// The wanted trials of the run in `dir`, without those that a later run has superseded.
+pub(super) fn current_trials(
+    dir: &Path,
+    defined: &DefinedPoints,
+    is_wanted: &dyn Fn(&TrialResult) -> bool,
+    notice: &dyn Fn(&str),
+) -> Result<Vec<Trial>, FolderError> {
+    let mut trials = read_trials(&dir.join("trials"), is_wanted, notice)?;
+    if trials.is_empty() {
+        return Err(FolderError::NoResults { dir: dir.to_owned() });
+    }
+    remove_other_points(&mut trials, defined, notice);
+    if trials.is_empty() {
+        return Err(FolderError::OnlySuperseded { dir: dir.to_owned() });
+    }
+    remove_other_seeds(&mut trials, &RunState::read(dir)?, notice);
+    Ok(trials)
+}
+
+/// The wanted trials in `folder`; none if it does not exist.
+fn read_trials(
     folder: &Path,
     is_wanted: &dyn Fn(&TrialResult) -> bool,
     notice: &dyn Fn(&str),
-) -> Result<Vec<TrialResult>, ResultError> {
+) -> Result<Vec<Trial>, ResultError> {
     if !folder.is_dir() {
         return Ok(Vec::new());
     }
-    let mut results = TrialResult::read_noting(folder, notice)?;
-    results.retain(is_wanted);
-    Ok(results)
+    let results = TrialResult::read_noting(folder, notice)?;
+    Ok(results.into_iter().filter(is_wanted).map(Trial::new).collect())
+}
+
+/// Removes the trials of points that their experiment no longer had when it was last run. Figures
+/// would mix them with those that have replaced them.
+fn remove_other_points(trials: &mut Vec<Trial>, defined: &DefinedPoints, notice: &dyn Fn(&str)) {
+    let is_excluded = |trial: &mut Trial| {
+        defined.has(trial.experiment()) && defined.excludes(trial.experiment(), trial.point_key())
+    };
+    let mut counts: BTreeMap<String, usize> = BTreeMap::new();
+    for trial in trials.extract_if(.., is_excluded) {
+        *counts.entry(trial.experiment().to_owned()).or_default() += 1;
+    }
+    for (id, count) in counts {
+        let trials = trials_text(count);
+        notice(&format!("{id}: ignoring {trials} whose parameters its last run no longer had"));
+    }
+}
+
+/// Where runs with several seeds have measured the same repeat of a point, removes the trials of all
+/// but the last run of that experiment.
+fn remove_other_seeds(trials: &mut Vec<Trial>, state: &RunState, notice: &dyn Fn(&str)) {
+    for (id, options) in &state.options {
+        let Some(Ok(seed)) = option_value(options, "--seed").map(str::parse) else { continue };
+        let has_other_seed = |trial: &Trial| {
+            trial.experiment() == id
+                && trial.parameters().seed != seed_of_repeat(seed, trial.repeat())
+        };
+        let removed = trials.iter().filter(|trial| has_other_seed(trial)).count();
+        if removed > 0 && has_repeat_twice(trials, id) {
+            trials.retain(|trial| !has_other_seed(trial));
+            notice(&format!(
+                "{id}: ignoring {removed} trials with seeds other than {seed}; to plot them, run \
+                 it again with their --seed"
+            ));
+        }
+    }
 }
 
 fn note_unknown_policies(trials: &[Trial], notice: &dyn Fn(&str)) {

@@ -200,31 +200,23 @@ fn an_experiment_whose_file_and_predictions_are_gone_keeps_its_verdicts() {
 }
 
 #[test]
-fn trials_from_before_the_peaks_are_read_with_the_copy_of_their_file() {
-    let file = |fixed: &str, duration_ms: u32| {
-        format!(
-            "id = 'X'\nfixed = {{ {fixed} }}\n\
-             cases = [{{ policy = 'craft', duration_ms = {duration_ms} }}, \
-             {{ policy = 'replicate' }}]"
-        )
-    };
+fn measured_trials_keep_their_default_figures_whatever_has_become_of_their_workload_file() {
     let run = run_of(&[]);
-    let copies = run.path().join("definitions/x");
-    let new = run.path().join("x.toml");
-    std::fs::create_dir(&copies).unwrap();
-    std::fs::write(copies.join("x.toml"), file("", 1500)).unwrap();
-    std::fs::write(&new, file("peak = true", 750)).unwrap();
-    let mut request = Request::new("paper");
-    request.out = Some(run.path().join("other"));
-    request.experiments = copies;
-    for trial in Plan::new(request, |_| false, &|_| ()).unwrap().trials {
+    let [file, workload] = ["x.toml", "mine"].map(|name| run.path().join(name));
+    let text = "id = 'X'\nfixed.workload = 'mine'\naxes.policy = ['craft', 'replicate']";
+    std::fs::write(&file, text).unwrap();
+    std::fs::write(&workload, "recordcount=30\nreadproportion=0.5\nupdateproportion=0.5").unwrap();
+    let planned = Definitions::read(&file).unwrap().experiments.remove(0);
+    for trial in planned.trials(1).unwrap() {
         sample("X", trial.repeat, trial.config, 900).write(&run.path().join("trials")).unwrap();
     }
+    std::fs::write(&workload, "recordcount=many").unwrap();
     let notice = |text: &str| panic!("{text}");
-    let folder = RunFolder::read(run.path(), Some(&new), |_| true, &notice).unwrap();
-    let policies: BTreeSet<&String> =
-        folder.trials.iter().map(|trial| &trial.parameters().policy).collect();
-    assert_eq!(policies.len(), 2);
+    let folder = RunFolder::read(run.path(), Some(&file), |_| true, &notice).unwrap();
+    assert_eq!(folder.trials.len(), 6);
+    let read = folder.definitions.experiments[0].figures.iter().map(|spec| &spec.title);
+    assert!(planned.has_figure("x-get-p50"));
+    assert!(read.eq(planned.figures.iter().map(|spec| &spec.title)));
 }
 
 #[test]

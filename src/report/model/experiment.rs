@@ -190,8 +190,11 @@ fn narrowest_profile(
     if points.is_empty() {
         return Some(PROFILES[0]);
     }
-    PROFILES.into_iter().find(|profile| {
-        let planned = experiment.points_under(profile, run.workloads);
-        points.iter().all(|point| planned.contains(point.first_trial().point_key()))
-    })
+    if !run.defined.has(&experiment.id) {
+        // Older runs have recorded only the profile that was given. The last one is the widest.
+        let given = run.state.option(&experiment.id, "--profile")?;
+        return PROFILES.into_iter().find(|name| *name == given).or(PROFILES.last().copied());
+    }
+    let measured = points.iter().map(|point| point.first_trial().point_key()).collect();
+    run.defined.narrowest_profile(&experiment.id, &measured)
 }

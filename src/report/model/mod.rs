@@ -25,7 +25,7 @@ use crate::text::caption::{Caption, full_method, shared_setup};
 use crate::text::ratios;
 use crate::trials::Trial;
 use distkv_experiment::effort::{Efforts, budget_text};
-use distkv_experiment::{Experiment, WorkloadSource};
+use distkv_experiment::{DefinedPoints, Experiment};
 use std::path::Path;
 
 /// All that a report is made from.
@@ -35,7 +35,7 @@ pub struct Run<'a> {
     pub dir: &'a Path,
     /// The experiments as their files define them, before a profile is applied.
     pub experiments: &'a [Experiment],
-    pub workloads: WorkloadSource<'a>,
+    pub defined: &'a DefinedPoints,
     pub claims: &'a Claims,
     pub prices: &'a Prices,
     /// All trials, including invalid ones.

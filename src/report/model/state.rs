@@ -1,10 +1,9 @@
 //! The file `run.json` of a results directory: the options of its trials, and the progress of the
 //! run.
 
-use distkv_experiment::atomic_file::{ResultError, write_generated};
+use distkv_experiment::atomic_file::{ResultError, read_json_or_default, write_generated};
 use serde::{Deserialize, Serialize};
 use std::collections::{BTreeMap, BTreeSet};
-use std::io::ErrorKind;
 use std::path::Path;
 
 /// An option of `distkv reproduce` with its value.
@@ -42,13 +41,7 @@ impl RunState {
     /// Reads `run.json` from the directory `run`. Returns an empty state if the file is missing, as
     /// it is in results from older versions.
     pub fn read(run: &Path) -> Result<Self, ResultError> {
-        let path = run.join(FILE);
-        let parsed = match distkv_store::system::text::read(&path) {
-            Ok(text) => serde_json::from_str(&text).map_err(Into::into),
-            Err(error) if error.kind() == ErrorKind::NotFound => Ok(Self::default()),
-            Err(error) => Err(error),
-        };
-        parsed.map_err(|source| ResultError::Io { path, source })
+        read_json_or_default(&run.join(FILE))
     }
 
     /// Writes `run.json` to the directory `run`.

@@ -17,7 +17,7 @@ use crate::points::PointTable;
 use crate::render::plot::Theme;
 use crate::trials::Trial;
 use distkv_experiment::effort::Efforts;
-use distkv_experiment::{Experiment, TrialResult, WorkloadSource};
+use distkv_experiment::{Experiment, TrialResult};
 use serde_json::json;
 use std::path::Path;
 use tempfile::TempDir;
@@ -35,7 +35,7 @@ fn write_page(
     let run = Run {
         dir,
         experiments,
-        workloads: WorkloadSource::Files,
+        defined: &distkv_experiment::DefinedPoints::default(),
         claims,
         prices: &Prices::built_in().unwrap(),
         trials,

@@ -5,11 +5,13 @@ use crate::model::calibration::Calibration;
 use crate::model::result::REPLACED;
 use crate::results::atomic_file::{ResultError, remove_generated};
 use crate::spec::DiskFailures;
+use crate::spec::defined::DefinedPoints;
 use crate::spec::folder::{CALIBRATION_FILE, DEFAULT_EXPERIMENTS_DIR};
 use crate::spec::kept::write_within;
 use crate::spec::{Experiment, SpecError, Values};
 use distkv_store::system::text as text_file;
-use std::fs;
+use std::collections::BTreeSet;
+use std::fmt::Debug;
 use std::path::{Path, PathBuf};
 use toml::Value;
 use xxhash_rust::xxh3::xxh3_64;
@@ -57,14 +59,10 @@ fn lines(table: &Values) -> String {
     table.iter().map(|(key, value)| format!("{key} = {value}\n")).collect()
 }
 
-fn distinct<T: PartialEq>(items: impl IntoIterator<Item = T>) -> Vec<T> {
-    let mut kept = Vec::new();
-    for item in items {
-        if !kept.contains(&item) {
-            kept.push(item);
-        }
-    }
-    kept
+/// The `items` in their order, without those that are written like an earlier one.
+fn distinct<T: Debug>(items: impl IntoIterator<Item = T>) -> Vec<T> {
+    let mut seen = BTreeSet::new();
+    items.into_iter().filter(|item| seen.insert(format!("{item:?}"))).collect()
 }
 
 impl Sweep {
@@ -74,13 +72,6 @@ impl Sweep {
         let trials = text.split("[disks]").next().unwrap_or_default();
         format!("results/sweep-{:06x}", xxh3_64(format!("{trials}{hosts:?}").as_bytes()) >> 40)
             .into()
-    }
-
-    /// True if `experiment` is the sweep of the folder `out`, and has replaced an earlier one there.
-    pub fn has_replaced_one(out: &Path, experiment: &Experiment) -> bool {
-        let mut replaced = fs::read_dir(out.join(REPLACED)).into_iter().flatten().flatten();
-        Path::new(&experiment.file).file_name().is_some_and(|name| name == FILE)
-            && replaced.any(|entry| entry.file_name().to_string_lossy().ends_with(FILE))
     }
 
     /// Like [`Self::write`] into the empty folder `draft`, with the calibration that `out` has.
@@ -101,7 +92,7 @@ impl Sweep {
     /// user's calibration and prices, and returns the file's path.
     ///
     /// An existing file with different contents is saved in `out/replaced`. Its summaries are
-    /// removed, because they could be mistaken for those of the new sweep.
+    /// removed and its trials no longer count, because they could be mistaken for the new sweep's.
     pub fn write(text: &str, out: &Path) -> Result<PathBuf, ResultError> {
         let write = |name: &str, bytes: &[u8]| write_within(out, name, bytes);
         for name in [CALIBRATION_FILE, "claims/prices.toml"] {
@@ -116,6 +107,7 @@ impl Sweep {
         {
             write(&format!("{REPLACED}/{:08x}-{FILE}", xxh3_64(&old) >> 32), &old)?;
             DERIVED.iter().try_for_each(|name| remove_generated(&out.join(name)))?;
+            DefinedPoints::withdraw(out, "sweep")?;
         }
         write(FILE, text.as_bytes())
     }

@@ -12,7 +12,6 @@ use super::DiskFailures;
 use super::assignment::Assignment;
 use super::ignored::ignored;
 use super::points::{Combination, DATA_BYTES, RECORDS_MAX, read_workload, with};
-use super::recorded::WorkloadSource;
 use super::sites::ROUND_TRIPS;
 use super::{Experiment, SpecError, Values};
 use crate::model::spelling::suggestion;
@@ -186,7 +185,7 @@ impl Sweep {
         let mut possible = Vec::new();
         let mut left_out = BTreeMap::<String, Values>::new();
         for mut table in asked.combinations()? {
-            let point = asked.point(table.clone(), WorkloadSource::Files).map_err(refused)?;
+            let mut point = asked.point(table.clone()).map_err(refused)?;
             if let Some(problem) = point.name_problem() {
                 return Err(refused(problem));
             }
@@ -205,8 +204,8 @@ impl Sweep {
                 if has_code {
                     table.insert("code".to_owned(), point.code.into());
                 }
+                point = asked.point(table.clone()).map_err(refused)?;
             }
-            let point = asked.point(table.clone(), WorkloadSource::Files).map_err(refused)?;
             possible.push(Combination { table, point });
         }
         for (reason, common) in left_out {
@@ -354,7 +353,7 @@ fn baseline_of(asked: &Experiment, coded: &Combination, replication: &str) -> Op
     }
     let nodes = 2 * coded.point.tolerated()? + 1;
     let table = as_replication(&coded.table, replication, nodes);
-    let point = asked.point(table.clone(), WorkloadSource::Files).ok()?;
+    let point = asked.point(table.clone()).ok()?;
     point.problem().is_none().then_some(Combination { table, point })
 }
 

@@ -1,7 +1,6 @@
 //! Tests of the experiments that sweeps stand for.
 
 use super::*;
-use crate::spec::recorded::WorkloadSource;
 use std::cell::RefCell;
 
 fn sweep(set: &[&str]) -> Sweep {
@@ -17,7 +16,7 @@ fn planned(sweep: &Sweep) -> (Experiment, Vec<String>) {
 
 fn points(sweep: &Sweep) -> Vec<Parameters> {
     let (experiment, _) = planned(sweep);
-    experiment.points(WorkloadSource::Files).unwrap()
+    experiment.points().unwrap()
 }
 
 fn codes(sweep: &Sweep) -> String {
@@ -63,10 +62,7 @@ fn a_tolerance_chooses_codes_or_selects_among_them() {
 fn impossible_combinations_are_named_once_and_the_rest_goes_on() {
     let (experiment, notices) =
         planned(&sweep(&["code=3+2,6+3", "policy=craft,crossword", "loss=0,1 %,200"]));
-    assert_eq!(
-        (experiment.cases.len(), experiment.points(WorkloadSource::Files).unwrap().len()),
-        (5, 10)
-    );
+    assert_eq!((experiment.cases.len(), experiment.points().unwrap().len()), (5, 10));
     assert!(
         notices.len() == 2 && notices.concat().contains(r#"code = "6+3", policy = "crossword""#),
         "{notices:?}"
@@ -129,7 +125,7 @@ fn a_trial_carries_its_workload_file_and_changes_with_it() {
 fn a_value_sets_the_size_of_a_workloads_records() {
     let (experiment, notices) =
         planned(&sweep(&["workload=a,cachelib", "value=4KiB,10kB", "policy=craft"]));
-    let points = experiment.points(WorkloadSource::Files).unwrap();
+    let points = experiment.points().unwrap();
     let of_a = points.iter().filter(|point| point.workload == "a" && point.code == "3+2");
     let fields = of_a.map(|point| {
         let workload = point.named_workload().unwrap();
