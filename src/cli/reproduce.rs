@@ -18,6 +18,7 @@ use distkv_experiment::{
 };
 use distkv_report::folder::{Definitions, LiveReport, RunFolder, Wanted};
 use distkv_store::system::quoting::shell_word;
+use std::cell::RefCell;
 use std::collections::BTreeMap;
 use std::os::unix::process::CommandExt as _;
 use std::path::{Path, PathBuf};
@@ -137,26 +138,33 @@ pub fn run(
     launcher: &mut dyn TrialLauncher,
     cancel: &CancelFlag,
 ) -> Result<(), CliError> {
-    let defined = while_reading_input(|| Definitions::read(&args.experiments))?;
+    let mut defined = while_reading_input(|| Definitions::read(&args.experiments))?;
     if args.list {
         print_catalogue(&defined, args.all);
         return Ok(());
     }
     let ReproduceArgs { dry_run, wait, .. } = args;
     let request = Request::from(args);
-    if request.hosts.is_none() {
-        let trials = while_reading_input(|| defined.plan(request.clone(), &|_| ()))?.trials;
-        if trials.iter().any(|trial| trial.config.shaper == Shaper::Kernel) {
-            gain_kernel_links(request.out.as_deref());
-        }
+    // A program that starts again in a user namespace would repeat the notices, so they wait.
+    let notices = RefCell::new(Vec::new());
+    let defer = |text: &str| notices.borrow_mut().push(text.to_owned());
+    let planned = while_reading_input(|| defined.plan(request.clone(), &defer));
+    if let Ok(plan) = &planned
+        && request.hosts.is_none()
+        && plan.trials.iter().any(|trial| trial.config.shaper == Shaper::Kernel)
+    {
+        gain_kernel_links(request.out.as_deref());
     }
-    let mut plan = plan_and_print(&defined, request.clone(), launcher, PlanStyle::Table)?;
+    notices.take().iter().for_each(|text| notice(text));
+    let mut plan = planned?;
+    check_and_print(&plan, launcher, PlanStyle::Table)?;
     if dry_run {
         return Ok(());
     }
     let _locks = reserve(&plan, wait, cancel)?;
     if wait {
-        // The other run may have measured some of these trials.
+        // The other run may have measured some of these trials, and files may have changed.
+        defined = Definitions::read(&request.experiments)?;
         plan = defined.plan(request, &|_| ())?;
     }
     plan_text::print_first_figures(&plan);
@@ -204,8 +212,17 @@ pub(super) fn plan_and_print(
     style: PlanStyle,
 ) -> Result<Plan, CliError> {
     let plan = defined.plan(request, &notice)?;
-    Definitions::check_figures(&plan, &notice)?;
-    plan_text::print(&plan, style);
+    check_and_print(&plan, launcher, style)?;
+    Ok(plan)
+}
+
+fn check_and_print(
+    plan: &Plan,
+    launcher: &dyn TrialLauncher,
+    style: PlanStyle,
+) -> Result<(), CliError> {
+    Definitions::check_figures(plan, &notice)?;
+    plan_text::print(plan, style);
     plan.check()?;
     let mut counts_by_reason = BTreeMap::<String, usize>::new();
     for reason in plan.trials.iter().filter_map(|trial| launcher.skips(&trial.config)) {
@@ -219,7 +236,7 @@ pub(super) fn plan_and_print(
     for (reason, count) in counts_by_reason {
         println!("{count} of these trials will be skipped: {reason}");
     }
-    Ok(plan)
+    Ok(())
 }
 
 /// Runs a plan and draws its report. The caller must hold its locks.

@@ -47,7 +47,7 @@ pub use run::fleet::Fleet;
 pub use run::plan::{Plan, PlanError};
 pub use run::request::{ClaimPoints, Request};
 pub use run::share::Share;
-pub use run::{Reuse, RunTally, agent, calibrate, estimated_time, measuring_time, shared_trials};
+pub use run::{Reuse, RunTally, agent, calibrate, estimated_time, measuring_time};
 pub use spec::defined::DefinedPoints;
 pub use spec::overrides::Overrides;
 pub use spec::sweep::Sweep;

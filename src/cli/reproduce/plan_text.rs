@@ -1,7 +1,7 @@
 //! Prints the plan of a run before it begins.
 
 use distkv_experiment::effort::{budget_text, exact_budget_text};
-use distkv_experiment::{Experiment, Plan, Reuse, Trial, measuring_time, shared_trials};
+use distkv_experiment::{Experiment, Plan, Reuse, Trial, measuring_time};
 use distkv_report::terminal_table;
 use std::collections::BTreeSet;
 
@@ -38,12 +38,12 @@ pub(super) fn print_first_figures(plan: &Plan) {
 }
 
 fn print_brief(plan: &Plan) {
-    let kept: BTreeSet<&str> = plan.kept().map(|result| result.id.as_str()).collect();
+    let done = plan.kept().count();
     let mut parts = vec![trials_text(plan.trials.len())];
-    if !kept.is_empty() {
-        parts[0] += &format!(" ({} done)", kept.len());
+    if done > 0 {
+        parts[0] += &format!(" ({done} done)");
     }
-    let left = plan.expected_time(|trial| !kept.contains(trial.id().as_str()));
+    let left = plan.expected_time_left(|_| true);
     if !left.is_zero() {
         parts.push(format!("about {}", time_text(left.as_secs().max(1))));
         parts.extend(disk_text(plan));
@@ -71,25 +71,18 @@ struct Row<'a> {
     seconds: u64,
 }
 
-fn rows(plan: &Plan) -> Vec<Row<'_>> {
-    let is_shared = shared_trials(&plan.trials);
-    let mut rows = Vec::new();
-    for experiment in plan.experiments.iter().filter(|experiment| experiment.repeats > 0) {
-        let seconds = plan.expected_time(|trial| trial.experiment == experiment.id).as_secs();
-        let mut row = Row { experiment, own: Vec::new(), shared_count: 0, seconds };
-        for (trial, is_shared) in plan.trials.iter().zip(&is_shared) {
-            if trial.experiment != experiment.id {
-                continue;
-            }
-            if *is_shared {
-                row.shared_count += 1;
-            } else {
-                row.own.push(trial.clone());
-            }
+fn rows<'a>(plan: &'a Plan) -> Vec<Row<'a>> {
+    let running = plan.experiments.iter().filter(|experiment| experiment.repeats > 0);
+    let row = |experiment: &'a Experiment| {
+        let is_of_it = |trial: &Trial| trial.experiment == experiment.id;
+        Row {
+            experiment,
+            own: plan.own_trials().filter(|trial| is_of_it(trial)).cloned().collect(),
+            shared_count: plan.shared_trials().filter(|trial| is_of_it(trial)).count(),
+            seconds: plan.expected_time(is_of_it).as_secs(),
         }
-        rows.push(row);
-    }
-    rows
+    };
+    running.map(row).collect()
 }
 
 fn print_table(plan: &Plan) {

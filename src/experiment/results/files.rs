@@ -4,6 +4,8 @@
 //! Packs are only read. A trial that runs again gets a file, which counts instead of the packed one.
 
 use super::atomic_file::{ResultError, write_atomically};
+use super::pack_parts::PackParts;
+use crate::model::parallel;
 use crate::model::result::{SCHEMA_VERSION, TrialResult};
 use distkv_store::system::text;
 use flate2::read::MultiGzDecoder;
@@ -45,8 +47,10 @@ impl TrialResult {
     pub(crate) fn read_usable(dir: &Path) -> Result<(Vec<Self>, Vec<ResultError>), ResultError> {
         let (mut packed, mut others) = Self::read_packs(dir)?;
         let mut results = Vec::new();
-        for path in files(dir, ".json")? {
-            match Self::read(&path) {
+        let paths = files(dir, ".json")?;
+        let parsed = parallel::map(&paths, |path| Self::read(path));
+        for (path, result) in paths.into_iter().zip(parsed) {
+            match result {
                 Ok(Self { id, .. }) if is_copy(&path, &id) => {
                     others.push(ResultError::Copy { path, id });
                 }
@@ -97,13 +101,17 @@ impl TrialResult {
 
 /// The results of a pack: all or none, because the checksum is at its end.
 fn read_pack(path: &Path) -> Result<Vec<TrialResult>, ResultError> {
-    let text = unpacked(path).map_err(|error| unreadable(path, error))?;
-    serde_json::Deserializer::from_str(&text).into_iter().map(|one| checked(path, one)).collect()
-}
-
-/// The text in a pack.
-fn unpacked(path: &Path) -> io::Result<String> {
-    text::read_from(MultiGzDecoder::new(File::open(path)?), PACK_BYTES_MAX)
+    let file = File::open(path).map_err(|error| unreadable(path, error))?;
+    // One thread unpacks the next part while the others parse theirs.
+    let parts = PackParts::new(text::decoded(MultiGzDecoder::new(file)));
+    let parsed = parallel::try_map(parts, |part| -> Result<Vec<TrialResult>, ResultError> {
+        let text = part
+            .and_then(|bytes| text::read_from(bytes.as_slice(), PACK_BYTES_MAX))
+            .map_err(|error| unreadable(path, error))?;
+        let results = serde_json::Deserializer::from_str(&text).into_iter();
+        results.map(|result| checked(path, result)).collect()
+    })?;
+    Ok(parsed.into_iter().flatten().collect())
 }
 
 /// What was parsed from `path`, if it is a result of this version of the format.

@@ -5,6 +5,7 @@ pub mod effort;
 pub(super) mod files;
 #[cfg(test)]
 mod id_tests;
+mod pack_parts;
 #[cfg(test)]
 mod reference_tests;
 #[cfg(test)]

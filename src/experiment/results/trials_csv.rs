@@ -8,6 +8,7 @@
 use super::atomic_file::{ResultError, write_generated};
 use crate::model::metric::table::METRICS;
 use crate::model::metric::{Metric, QUANTILES};
+use crate::model::parallel;
 use crate::model::parameters::PARAMETERS;
 use crate::model::quantity::OPERATION_KINDS;
 use crate::model::remarks::Assessment;
@@ -28,11 +29,15 @@ pub fn write<'a>(
 
 /// Returns the contents of `trials.csv` for `results`.
 pub fn text<'a>(results: impl IntoIterator<Item = &'a TrialResult>) -> String {
-    let mut sorted: Vec<_> = results.into_iter().collect();
+    sorted_text(results.into_iter().collect())
+}
+
+/// This is not generic, so that it is compiled with the optimisation of this crate.
+fn sorted_text(mut sorted: Vec<&TrialResult>) -> String {
     sorted.sort_by_key(|&result| (&result.trial.experiment, result.trial.repeat, &result.id));
     let (names, contents): (Vec<_>, Vec<_>) = columns().into_iter().unzip();
     let header = [ORIGIN.map(str::to_owned).to_vec(), names].concat();
-    csv_text(header, sorted.into_iter().map(|result| row(result, &contents)))
+    csv_text(header, parallel::map(sorted, |result| row(result, &contents)).into_iter())
 }
 
 /// Columns for the origin of the numbers.

@@ -8,7 +8,7 @@ use super::comparison::{Runner, Way};
 use super::parts::Part;
 use super::plan::Plan;
 use super::priority::{Offer, Priorities, Purpose, TimeLeft};
-use super::{RunError, RunTally, shared_trials};
+use super::{PlannedComparison, RunError, RunTally};
 use crate::measure::TrialLauncher;
 use crate::model::result::TrialResult;
 use crate::model::trial::compared::comparisons;
@@ -121,7 +121,7 @@ impl Plan {
             self.experiments.iter().any(|planned| planned.id == file.id && planned.repeats > 0)
         });
         self.overrides.let_follow(&mut running);
-        Ok(DefinedPoints::record(&self.out, &running)?)
+        Ok(DefinedPoints::record(&self.out, &running, &self.request.profile, &self.trials)?)
     }
 }
 
@@ -144,9 +144,8 @@ impl PlanRun<'_> {
     /// Runs the planned trials of these experiments. Returns false if the budget does not suffice.
     fn first_round(&mut self, experiments: &BTreeSet<String>) -> Result<bool, RunError> {
         let Plan { trials, request, .. } = self.plan;
-        let is_shared = shared_trials(trials);
         let limit = request.budget.map(|budget| budget + self.plan.time_beyond_budget());
-        for members in comparisons(trials) {
+        for PlannedComparison { members, is_shared } in &self.plan.comparisons {
             if !experiments.contains(&trials[members[0]].experiment) {
                 continue;
             }
@@ -158,7 +157,7 @@ impl PlanRun<'_> {
             if is_spent && !self.runner.has_all(&own) {
                 return Ok(false);
             }
-            self.compare(&own, is_shared[members[0]])?;
+            self.compare(&own, *is_shared)?;
         }
         Ok(true)
     }

@@ -30,7 +30,7 @@ use crate::model::trial::Trial;
 use crate::model::trial::compared::comparisons;
 use crate::results::atomic_file::ResultError;
 use crate::spec::{Experiment, SpecError, limits};
-use std::collections::BTreeMap;
+use std::collections::HashMap;
 use std::path::PathBuf;
 use std::time::Duration;
 use thiserror::Error;
@@ -48,7 +48,7 @@ pub struct RunTally {
     pub invalid: usize,
     /// The trials that were skipped because a prerequisite is missing.
     pub skipped: usize,
-    /// The reused or shared_trials results that come from another build or another machine.
+    /// The reused or shared results that come from another build or another machine.
     pub foreign: usize,
     /// Whether the run was cancelled.
     pub cancelled: bool,
@@ -102,7 +102,7 @@ pub fn plan(
     needs: impl Fn(&Trial) -> bool,
 ) -> Result<Vec<Trial>, SpecError> {
     let mut trials = Vec::new();
-    for experiment in experiments {
+    for experiment in experiments.iter().filter(|experiment| needed.max(experiment.repeats) > 0) {
         let more = Experiment { repeats: needed.max(experiment.repeats), ..experiment.clone() };
         let of_all = |trial: &Trial| trial.repeat < experiment.repeats;
         let own = more.trials(seed)?.into_iter();
@@ -113,25 +113,31 @@ pub fn plan(
     Ok(trials)
 }
 
-/// Returns, for each trial, whether it takes the result of an earlier trial of another experiment
-/// with the same parameters and repetition.
-///
-/// A trial is measured again if any trial that it is compared with must be measured, because the
-/// machine may have changed since the earlier result.
-pub fn shared_trials(trials: &[Trial]) -> Vec<bool> {
-    let mut first = BTreeMap::new();
-    let could_be: Vec<bool> = trials
+/// The trials of one repeat of the points that are compared with each other.
+#[derive(Clone, Debug)]
+struct PlannedComparison {
+    /// The indices of its trials.
+    members: Vec<usize>,
+    /// Whether they take the results of earlier trials of another experiment with the same
+    /// parameters and repetition. If any of them must be measured, all are, because the machine may
+    /// have changed since.
+    is_shared: bool,
+}
+
+/// Groups `trials` into comparisons, in the order of their first trials.
+fn planned_comparisons(trials: &[Trial]) -> Vec<PlannedComparison> {
+    let mut first = HashMap::new();
+    let could_share: Vec<bool> = trials
         .iter()
         .map(|trial| {
             *first.entry(trial.content()).or_insert(&trial.experiment) != &trial.experiment
         })
         .collect();
-    let mut is_shared = vec![false; trials.len()];
-    for members in comparisons(trials) {
-        let is_old = members.iter().all(|index| could_be[*index]);
-        members.into_iter().for_each(|index| is_shared[index] = is_old);
-    }
-    is_shared
+    let planned = |members: Vec<usize>| PlannedComparison {
+        is_shared: members.iter().all(|index| could_share[*index]),
+        members,
+    };
+    comparisons(trials).into_iter().map(planned).collect()
 }
 
 /// Returns the expected total time of `trials` if they run sequentially.

@@ -3,14 +3,13 @@
 
 use super::outdated::earlier_ids;
 use super::request::Request;
-use super::{Reuse, plan, shared_trials};
+use super::{PlannedComparison, Reuse, plan, planned_comparisons};
 use crate::machine::{guard, provenance, restrictions};
 use crate::measure::skipped;
 use crate::model::conditions::{Distortion, distortions};
-use crate::model::quantity;
 use crate::model::result::TrialResult;
-use crate::model::trial::compared::comparisons;
 use crate::model::trial::{Parameters, Trial, TrialTarget};
+use crate::model::{parallel, quantity};
 use crate::results::atomic_file::ResultError;
 use crate::results::effort::{Efforts, budget_text, exact_budget_text};
 use crate::spec::figure::{FigureKind, FigureSpec};
@@ -49,6 +48,8 @@ pub struct Plan {
     pub overrides: Overrides,
     /// The trials of the first round, in order. With `--share`, only the trials of that share.
     pub trials: Vec<Trial>,
+    /// The comparisons into which `trials` fall.
+    pub(super) comparisons: Vec<PlannedComparison>,
     /// The results directory.
     pub out: PathBuf,
     /// The results that are already in the directory.
@@ -74,13 +75,24 @@ impl Plan {
     /// Trials for which `decides_claim` returns true may get more repetitions. `notice` receives
     /// messages for the user.
     pub fn new(
-        mut request: Request,
+        request: Request,
         decides_claim: impl Fn(&Trial) -> bool,
         notice: &dyn Fn(&str),
     ) -> Result<Self, PlanError> {
-        let mut files = request.chosen()?;
+        let all = Experiment::all_in(&request.experiments)?;
+        Self::among(&all, request, &decides_claim, notice)
+    }
+
+    /// Like [`Self::new`], if `all` experiments at the path of `request` have been read already.
+    pub fn among(
+        all: &[Experiment],
+        mut request: Request,
+        decides_claim: &dyn Fn(&Trial) -> bool,
+        notice: &dyn Fn(&str),
+    ) -> Result<Self, PlanError> {
+        let mut files = request.chosen(all)?;
         request.name_if_all_are_omitted(&mut files);
-        let plan = Self::of_files(request, files.clone(), &decides_claim, notice)?;
+        let plan = Self::of_files(request, files.clone(), decides_claim, notice)?;
         let kept = files.iter_mut().map(|file| file.keep_costs_of(plan.usable()));
         if plan.request.reuse == Reuse::Own || kept.filter(|is_kept| *is_kept).count() == 0 {
             return Ok(plan);
@@ -89,7 +101,7 @@ impl Plan {
             "the simulation keeps this directory's earlier calibration; --fresh uses the current \
              one",
         );
-        Self::of_files(plan.request, files, &decides_claim, &|_| ())
+        Self::of_files(plan.request, files, decides_claim, &|_| ())
     }
 
     fn of_files(
@@ -125,7 +137,7 @@ impl Plan {
             return Err(PlanError::Refused(reason));
         }
         let running = experiments.iter().filter(|experiment| experiment.repeats > 0);
-        running.flat_map(Experiment::ignored).for_each(|line| notice(&line));
+        parallel::map(running, Experiment::ignored).iter().flatten().for_each(|line| notice(line));
         let traces = crate::spec::traces::notes(trials.iter().map(|trial| &trial.config));
         traces.iter().for_each(|line| notice(line));
         let unserved = trials.iter().filter_map(|trial| trial.config.cannot_serve());
@@ -158,6 +170,7 @@ impl Plan {
             files,
             experiments,
             overrides,
+            comparisons: planned_comparisons(&trials),
             trials,
             out,
             existing,
@@ -248,20 +261,24 @@ impl Plan {
     /// Returns the expected time of the first round, counting only comparisons in which
     /// `is_counted` returns true for a trial that is to be measured.
     pub fn expected_time(&self, is_counted: impl Fn(&Trial) -> bool) -> Duration {
-        let measured = self.measured().filter(|all| all.iter().any(|trial| is_counted(trial)));
         let time = |all: Vec<&Trial>| {
-            self.time_of(
-                &all[0].experiment,
-                &Vec::from_iter(all.iter().map(|one| one.config.clone())),
-            )
+            let points: Vec<Parameters> = all.iter().map(|one| one.config.clone()).collect();
+            self.time_of(&all[0].experiment, &points)
         };
-        measured.map(time).sum()
+        self.measured(is_counted).map(time).sum()
     }
 
     /// Like [`Self::expected_time`], without the trials whose results are kept.
-    pub(super) fn expected_time_left(&self, is_counted: impl Fn(&Trial) -> bool) -> Duration {
-        let kept: BTreeSet<&str> = self.kept().map(|result| result.id.as_str()).collect();
-        self.expected_time(|trial| is_counted(trial) && !kept.contains(trial.id().as_str()))
+    pub fn expected_time_left(&self, is_counted: impl Fn(&Trial) -> bool) -> Duration {
+        let is_kept = self.is_kept();
+        self.expected_time(|trial| is_counted(trial) && !is_kept(trial))
+    }
+
+    /// Returns a test of whether a planned trial has a result that this run will use.
+    fn is_kept(&self) -> impl Fn(&Trial) -> bool {
+        let valid = self.usable().filter(|result| result.is_valid());
+        let ids: BTreeSet<&str> = valid.map(|result| result.id.as_str()).collect();
+        move |trial| !ids.is_empty() && ids.contains(trial.id().as_str())
     }
 
     /// Returns the disk space that the largest comparison needs, in bytes, including the reserve
@@ -273,17 +290,35 @@ impl Plan {
                 if self.is_interleaved(&all[0].experiment, &configs) { all.len() } else { 1 };
             configs.chunks(together).map(guard::needed_together).max()
         };
-        self.measured().filter_map(bytes).max().unwrap_or(0)
+        self.measured(|_| true).filter_map(bytes).max().unwrap_or(0)
     }
 
-    /// The comparisons of the first round without trials that are shared or skipped; none is empty.
-    fn measured(&self) -> impl Iterator<Item = Vec<&Trial>> {
-        let (is_shared, is_on_hosts) = (shared_trials(&self.trials), self.request.hosts.is_some());
-        let own = move |members: Vec<usize>| {
-            let own = members.into_iter().filter(|at| !is_shared[*at]).map(|at| &self.trials[at]);
-            Vec::from_iter(own.filter(|trial| skipped(&trial.config, is_on_hosts).is_none()))
-        };
-        comparisons(&self.trials).into_iter().map(own).filter(|all| !all.is_empty())
+    /// Returns the trials that take their results from those of another experiment.
+    pub fn shared_trials(&self) -> impl Iterator<Item = &Trial> {
+        self.members(true).flatten()
+    }
+
+    /// Returns all other trials.
+    pub fn own_trials(&self) -> impl Iterator<Item = &Trial> {
+        self.members(false).flatten()
+    }
+
+    /// The trials of each comparison that is shared, or of each that is not.
+    fn members(
+        &self,
+        is_shared: bool,
+    ) -> impl Iterator<Item = impl Iterator<Item = &Trial> + Clone> {
+        let chosen = self.comparisons.iter().filter(move |one| one.is_shared == is_shared);
+        chosen.map(|comparison| comparison.members.iter().map(|index| &self.trials[*index]))
+    }
+
+    /// The trials to be measured of each comparison in which `is_counted` holds for one of them.
+    fn measured(&self, is_counted: impl Fn(&Trial) -> bool) -> impl Iterator<Item = Vec<&Trial>> {
+        let is_on_hosts = self.request.hosts.is_some();
+        let is_run = move |trial: &&Trial| skipped(&trial.config, is_on_hosts).is_none();
+        self.members(false)
+            .filter(move |all| all.clone().any(|trial| is_counted(trial) && is_run(&trial)))
+            .map(move |all| all.filter(is_run).collect())
     }
 
     /// True if these points of one comparison of an experiment are interleaved.
@@ -298,7 +333,7 @@ impl Plan {
 
     /// Returns the valid results of planned trials that this run will use.
     pub fn kept(&self) -> impl Iterator<Item = &TrialResult> {
-        let planned = self.ids();
+        let planned = if self.existing.is_empty() { BTreeSet::new() } else { self.ids() };
         self.usable().filter(move |one| one.is_valid() && planned.contains(&one.id))
     }
 
@@ -312,11 +347,11 @@ impl Plan {
 
     /// Returns the conditions of this machine that will distort the remaining trials.
     pub fn distortions(&self) -> Vec<Distortion> {
-        let kept: BTreeSet<&str> = self.kept().map(|result| result.id.as_str()).collect();
+        let is_kept = self.is_kept();
         let real: Vec<&Parameters> = self
-            .measured()
+            .measured(|_| true)
             .flatten()
-            .filter(|trial| !kept.contains(trial.id().as_str()))
+            .filter(|trial| !is_kept(trial))
             .map(|trial| &trial.config)
             .filter(|point| point.target != TrialTarget::Sim)
             .collect();

@@ -180,11 +180,10 @@ impl Request {
             || own.flat_map(|claim| &claim.sides).any(|side| trial.config.has(side))
     }
 
-    /// The experiments that are asked for, as in their files.
-    pub(super) fn chosen(&self) -> Result<Vec<Experiment>, PlanError> {
-        let all = Experiment::all_in(&self.experiments)?;
+    /// Those of `all` experiments that are asked for, as in their files.
+    pub(super) fn chosen(&self, all: &[Experiment]) -> Result<Vec<Experiment>, PlanError> {
         let only = || self.only.iter().map(|name| name.trim());
-        if let Some(name) = only().find(|name| !all.iter().any(|one| one.is_selected(&all, name))) {
+        if let Some(name) = only().find(|name| !all.iter().any(|one| one.is_selected(all, name))) {
             let remedy = "'distkv reproduce --list' lists them";
             return Err(PlanError::Refused(format!(
                 "no experiment or prediction '{name}'; {remedy}"
@@ -199,7 +198,7 @@ impl Request {
                 has_profile(one)
             }
             true => !one.is_aside,
-            false => is_claimed(one) || only().any(|name| one.is_selected(&all, name)),
+            false => is_claimed(one) || only().any(|name| one.is_selected(all, name)),
         };
         Ok(all.iter().filter(is_chosen).cloned().collect())
     }

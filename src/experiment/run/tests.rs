@@ -116,7 +116,7 @@ fn results_are_shared_only_for_whole_comparisons() {
     let backends = "repeats = 1\naxes.backend = ['rusty-erasure', 'reed-solomon-simd']";
     let out = tempfile::tempdir().unwrap();
     let plan = planned(&[policies, backends, policies], out.path(), Reuse::Current);
-    assert_eq!(shared_trials(&plan.trials), [false, false, false, false, true, true]);
+    assert!(plan.shared_trials().eq(&plan.trials[4..]));
     let tally =
         plan.run(&mut Fake::default(), &CancelFlag::default(), &mut NoWishes).unwrap().tally;
     assert_eq!((tally.run, tally.shared), (4, 2));

@@ -5,6 +5,7 @@
 
 use super::{Experiment, PROFILES};
 use crate::model::parallel;
+use crate::model::trial::Trial;
 use crate::results::atomic_file::{ResultError, read_json_or_default, write_generated};
 use serde::{Deserialize, Serialize};
 use std::collections::{BTreeMap, BTreeSet};
@@ -46,10 +47,21 @@ impl DefinedPoints {
     }
 
     /// Replaces the record of these `experiments` in `dir`. They must have their overrides.
-    pub(crate) fn record(dir: &Path, experiments: &[Experiment]) -> Result<(), ResultError> {
+    ///
+    /// The `planned` trials of `profile` always count, even if a workload file has just changed.
+    pub(crate) fn record(
+        dir: &Path,
+        experiments: &[Experiment],
+        profile: &str,
+        planned: &[Trial],
+    ) -> Result<(), ResultError> {
         let expanded = parallel::map(experiments, |experiment| {
             let profiles = experiment.profile.keys().map(|name| {
-                let keys = experiment.points_under(name);
+                let mut keys = experiment.points_under(name);
+                if name == profile {
+                    let own = planned.iter().filter(|trial| trial.experiment == experiment.id);
+                    keys.extend(own.map(Trial::point_key));
+                }
                 (name.clone(), keys.iter().map(|key| digest(key)).collect())
             });
             (experiment.id.clone(), profiles.collect())
@@ -94,7 +106,8 @@ mod tests {
         let dir = tempfile::tempdir().unwrap();
         let record = |text: &str| {
             let experiment = Experiment::parse("x.toml", text).unwrap();
-            DefinedPoints::record(dir.path(), std::slice::from_ref(&experiment)).unwrap();
+            DefinedPoints::record(dir.path(), std::slice::from_ref(&experiment), "quick", &[])
+                .unwrap();
             experiment.points().unwrap().iter().map(Parameters::point_key).collect::<Vec<_>>()
         };
         let read = || DefinedPoints::read(dir.path()).unwrap();

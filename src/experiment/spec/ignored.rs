@@ -19,14 +19,14 @@ impl Experiment {
 /// A line for each parameter that is written with another value than its default for trials of one
 /// target, store and kind, none of which obeys it.
 pub(super) fn ignored(id: &str, combinations: &[Combination]) -> Vec<String> {
-    let defaults = Parameters::default().by_name();
+    let defaults = Parameters::default_fields();
     let mut obeyed = BTreeMap::<&str, BTreeMap<String, bool>>::new();
     for Combination { table, point } in combinations {
         if point.not_simulated().is_some() {
             continue;
         }
         for (key, value) in table {
-            if !has_values(&defaults, &[(key.clone(), value.clone())].into()) {
+            if !has_values(defaults, &[(key.clone(), value.clone())].into()) {
                 let is_obeyed = obeyed.entry(key).or_default().entry(sort(point)).or_default();
                 *is_obeyed |= Parameter::named(key).applies_to(point);
             }
@@ -72,7 +72,7 @@ fn disobeyed(id: &str, key: &str, is_obeyed_by_sort: &BTreeMap<String, bool>) ->
 
 /// A line for each value of the parameter `key` that can change none of the loads which have it.
 fn idle(id: &str, key: &str, combinations: &[Combination]) -> Vec<String> {
-    let defaults = Parameters::default().by_name();
+    let defaults = Parameters::default_fields();
     let mut reasons_by_value = BTreeMap::<&str, BTreeSet<Option<&str>>>::new();
     for Combination { table, point } in combinations {
         if Parameter::named(key).applies_to(point)

@@ -9,7 +9,7 @@ use crate::trials::Trial;
 use distkv_experiment::folder::{DEFAULT_EXPERIMENTS_DIR, folder_of};
 use distkv_experiment::{
     BUILT_IN_CLAIMS, BUILT_IN_PRICES, ClaimPoints, Experiment, Plan, PlanError, Request,
-    Trial as PlannedTrial, kept,
+    Trial as PlannedTrial, kept, parallel,
 };
 use distkv_store::system::quoting::file_name_part;
 use std::collections::{BTreeMap, BTreeSet};
@@ -53,12 +53,13 @@ impl Definitions {
             }
         }
         self.note_unknown_claims(&request.profile, notice);
-        let plan = Plan::new(request.clone(), |trial| self.claims.need(trial), notice)?;
+        let decides_claim = |trial: &PlannedTrial| self.claims.need(trial);
+        let plan = Plan::among(&self.experiments, request.clone(), &decides_claim, notice)?;
         request.omitted = self.sections_spoilt_by_overrides(&plan, notice);
         if request.omitted.is_empty() {
             return Ok(plan);
         }
-        Plan::new(request, |trial| self.claims.need(trial), &|_| ())
+        Plan::among(&self.experiments, request, &decides_claim, &|_| ())
     }
 
     /// The ids of the sections whose figure `--set` has made impossible, unless `--only` names them.
@@ -87,16 +88,14 @@ impl Definitions {
         let mut experiments = plan.experiments.clone();
         plan.overrides.let_follow(&mut experiments);
         plan.efforts.keep_wanted_figures(&mut experiments);
-        for (planned, file) in experiments.iter().zip(&plan.files) {
-            if planned.repeats == 0 {
-                continue;
-            }
-            let lines = check_plan(planned, file).map_err(|source| {
-                FolderError::UndrawablePlan { file: file.file.clone(), source }
-            })?;
-            for line in lines {
-                notice(&line);
-            }
+        let running =
+            experiments.iter().zip(&plan.files).filter(|(planned, _)| planned.repeats > 0);
+        let checked = parallel::map(running, |(planned, file)| {
+            check_plan(planned, file)
+                .map_err(|source| FolderError::UndrawablePlan { file: file.file.clone(), source })
+        });
+        for lines in checked {
+            lines?.iter().for_each(|line| notice(line));
         }
         Ok(())
     }

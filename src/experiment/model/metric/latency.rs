@@ -3,7 +3,7 @@
 
 use super::Metric;
 use crate::model::quantity::{ALL_KINDS, OPERATION_KINDS};
-use crate::model::result::TrialResult;
+use crate::model::result::{StoredLatency, TrialResult};
 use crate::model::stats::Estimate;
 use distkv_bench::{Phase, value_at_percentile};
 use hdrhistogram::Histogram;
@@ -143,9 +143,8 @@ impl TrialResult {
     /// Returns the run's latency histogram in microseconds, for one kind of operation or for `all`.
     /// Returns `None` if there are no such latencies.
     pub fn latencies(&self, operation: &str) -> Option<Histogram<u64>> {
-        let kinds = self.phase(Phase::Run)?.latency.iter();
         let mut sum: Option<Histogram<u64>> = None;
-        for (_, stored) in kinds.filter(|(kind, _)| *kind == operation || operation == ALL_KINDS) {
+        for stored in self.stored_latencies(operation) {
             let mut histogram = stored.histogram().ok()?;
             histogram.auto(true);
             if let Some(earlier) = &sum {
@@ -154,5 +153,13 @@ impl TrialResult {
             sum = Some(histogram);
         }
         sum.filter(|sum| !sum.is_empty())
+    }
+
+    /// The run's latencies as they are stored, of one kind of operation or of `all`.
+    pub(super) fn stored_latencies(&self, operation: &str) -> impl Iterator<Item = &StoredLatency> {
+        let kinds = self.phase(Phase::Run).into_iter().flat_map(|run| &run.latency);
+        kinds
+            .filter(move |(kind, _)| *kind == operation || operation == ALL_KINDS)
+            .map(|(_, stored)| stored)
     }
 }

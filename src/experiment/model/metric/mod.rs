@@ -229,9 +229,8 @@ impl Metric {
     /// maximum.
     pub(crate) fn is_greatest(&self, result: &TrialResult) -> bool {
         let Some((operation, statistic)) = self.latency() else { return false };
-        result
-            .latencies(operation)
-            .is_some_and(|histogram| statistic.has_too_few_samples(histogram.len()))
+        let count: u64 = result.stored_latencies(operation).map(|stored| stored.count).sum();
+        count > 0 && statistic.has_too_few_samples(count)
     }
 
     /// Returns the systematic error of [`Metric::of`] in one trial, as the logarithm of a factor.

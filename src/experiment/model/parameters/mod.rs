@@ -11,14 +11,18 @@ pub use table::Parameters;
 use scope::Scope;
 use serde_json::{Map, Value};
 use std::collections::BTreeMap;
+use std::sync::LazyLock;
 
 impl Parameters {
+    /// The fields that no file, figure or prediction can name.
+    pub(crate) const UNNAMED: [&str; 3] = ["workload_file", "trace", "peak_plan"];
+
     /// Returns all parameters by name, including the `costs` of a simulated trial.
     pub fn by_name(&self) -> Map<String, Value> {
         let mut all = self.fields();
-        all.remove("workload_file");
-        all.remove("trace");
-        all.remove("peak_plan");
+        for name in Self::UNNAMED {
+            all.remove(name);
+        }
         all
     }
 
@@ -49,15 +53,22 @@ impl Parameters {
 
     /// The fields as a result has them.
     pub(crate) fn fields(&self) -> Map<String, Value> {
-        let Value::Object(all) = serde_json::json!(self) else { unreachable!("it is a struct") };
+        let mut all = Self::default_fields().clone();
+        all.extend(self.changed_fields().into_iter().map(|(name, value)| (name.to_owned(), value)));
         all
+    }
+
+    /// The fields of the default parameters.
+    pub(crate) fn default_fields() -> &'static Map<String, Value> {
+        static FIELDS: LazyLock<Value> = LazyLock::new(|| serde_json::json!(Parameters::default()));
+        FIELDS.as_object().expect("the parameters are a struct")
     }
 
     /// Names a parameter that is outside its range, if there is one.
     pub(super) fn range_problem(&self) -> Option<String> {
-        let all = self.fields();
-        PARAMETERS.iter().find_map(|row| {
-            let number = all[row.name].as_f64().unwrap_or(f64::NAN);
+        self.changed_fields().into_iter().find_map(|(name, value)| {
+            let row = Parameter::named(name);
+            let number = value.as_f64().unwrap_or(f64::NAN);
             let problem = match (row.least, row.most) {
                 (Some(_), _) if number.is_nan() => "no finite number".to_owned(),
                 (Some(least), _) if number < least as f64 => format!("below the limit of {least}"),
@@ -106,8 +117,9 @@ enum Text {
 impl<'a> Parameter<'a> {
     /// The row of this name. A key that is no parameter gets a plain row, which captions leave out.
     pub fn named(name: &'a str) -> Self {
-        let row = PARAMETERS.iter().find(|row| row.name == name);
-        row.copied().unwrap_or(Self { name, ..of(scope::ALL).unsaid() })
+        static ROWS: LazyLock<BTreeMap<&str, Parameter>> =
+            LazyLock::new(|| PARAMETERS.iter().map(|row| (row.name, *row)).collect());
+        ROWS.get(name).copied().unwrap_or(Self { name, ..of(scope::ALL).unsaid() })
     }
 
     /// True if the parameter has an effect on `trial`.

@@ -18,6 +18,19 @@ use distkv_core::netem::{DEFAULT_CARD_QUEUE_BYTES, LinkModel};
 use distkv_core::types::{ReadFrom, ReadMode, WriteTo};
 use distkv_sim::timed::Costs;
 use serde::{Deserialize, Serialize};
+use serde_json::Value;
+use std::sync::LazyLock;
+
+fn push_changed<T: PartialEq + Serialize>(
+    changed: &mut Vec<(&'static str, Value)>,
+    name: &'static str,
+    value: &T,
+    default: &T,
+) {
+    if value != default {
+        changed.push((name, serde_json::json!(value)));
+    }
+}
 
 macro_rules! parameters {
     ($($(#[$doc:meta])+ $name:ident: $type:ty = $default:expr, $row:expr;)+) => {
@@ -53,6 +66,22 @@ macro_rules! parameters {
                     trace: None,
                     peak_plan: None,
                 }
+            }
+        }
+
+        impl Parameters {
+            /// The fields that differ from their defaults, in the order of the table. A trial has
+            /// few of these, so keys and checks that begin here need not convert all the others.
+            pub(crate) fn changed_fields(&self) -> Vec<(&'static str, Value)> {
+                static DEFAULT: LazyLock<Parameters> = LazyLock::new(Parameters::default);
+                let default = &*DEFAULT;
+                let mut changed = Vec::new();
+                $(push_changed(&mut changed, stringify!($name), &self.$name, &default.$name);)+
+                push_changed(&mut changed, "costs", &self.costs, &None);
+                push_changed(&mut changed, "workload_file", &self.workload_file, &None);
+                push_changed(&mut changed, "trace", &self.trace, &None);
+                push_changed(&mut changed, "peak_plan", &self.peak_plan, &None);
+                changed
             }
         }
 

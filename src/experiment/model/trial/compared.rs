@@ -103,12 +103,14 @@ impl Parameters {
 
     /// A text that is equal for points that are compared with each other.
     pub(crate) fn conditions(&self) -> String {
-        let mut common = self.by_name();
-        common.retain(|key, _| !Parameter::named(key).is_compared && key != "seed");
-        // Other stores have no such cache, and are compared with ours whatever its size.
-        common.remove("cache_bytes");
-        common.insert("nodes".to_owned(), self.size_class().into());
-        Value::Object(common).to_string()
+        let mut common = self.changed_fields();
+        common.retain(|(key, _)| {
+            // Other stores have no such cache, and are compared with ours whatever its size.
+            let is_ignored = ["seed", "cache_bytes"].contains(key) || Self::UNNAMED.contains(key);
+            !is_ignored && !Self::is_compared(key)
+        });
+        common.push(("nodes", self.size_class().into()));
+        serde_json::to_string(&common).expect("all keys are strings")
     }
 }
 

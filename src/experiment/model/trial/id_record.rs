@@ -6,28 +6,39 @@
 
 use super::Parameters;
 use serde::{Serialize, Serializer};
-use serde_json::{Map, Value};
+use serde_json::Value;
+use std::borrow::Cow;
+use std::collections::BTreeMap;
 use std::sync::LazyLock;
 
-/// Returns the record of `parameters`. Its keys are sorted, because `Map` is a `BTreeMap`.
-pub(super) fn of(parameters: &Parameters) -> Map<String, Value> {
-    let mut record = Map::new();
-    let mut behind_label = Map::new();
-    for (name, value) in parameters.fields() {
-        if ALWAYS.contains(&name.as_str()) {
-            record.insert(name, value);
-        } else if !is_default(&name, &value) {
-            let place = if has_field(&name) { &mut record } else { &mut behind_label };
-            place.insert(name, value);
-        }
+/// The fields of a record, sorted by name.
+pub(super) type Record = BTreeMap<&'static str, Cow<'static, Value>>;
+
+/// Returns the record of `parameters`.
+pub(super) fn of(parameters: &Parameters) -> Record {
+    static DEFAULT: LazyLock<Record> = LazyLock::new(|| {
+        let defaults = Parameters::default_fields();
+        ALWAYS.iter().map(|name| (*name, Cow::Borrowed(&defaults[*name]))).collect()
+    });
+    let mut record = DEFAULT.clone();
+    let mut behind_label = Record::new();
+    for (name, value) in parameters.changed_fields() {
+        let place = if has_field(name) { &mut record } else { &mut behind_label };
+        place.insert(name, Cow::Owned(value));
     }
     if parameters.command.is_empty() {
         record.remove("command");
     }
     if !behind_label.is_empty() {
-        record["label"] = format!("{}\n{}", parameters.label, Value::Object(behind_label)).into();
+        let label = format!("{}\n{}", parameters.label, text(&behind_label));
+        record.insert("label", Cow::Owned(label.into()));
     }
     record
+}
+
+/// Returns `record` as JSON without spaces.
+pub(super) fn text(record: &Record) -> String {
+    serde_json::to_string(record).expect("all keys are strings")
 }
 
 /// Writes `parameters` as their record.
@@ -42,9 +53,7 @@ pub(super) fn has_field(name: &str) -> bool {
 
 /// True if `value` is the default of the parameter `name`.
 pub(super) fn is_default(name: &str, value: &Value) -> bool {
-    static DEFAULTS: LazyLock<Map<String, Value>> =
-        LazyLock::new(|| Parameters::default().fields());
-    DEFAULTS.get(name) == Some(value)
+    Parameters::default_fields().get(name) == Some(value)
 }
 
 /// The fields that every record has.

@@ -47,9 +47,9 @@ mod tests {
             baseline_by: BaselineBy::Tolerance,
             ..Parameters::default()
         };
-        let record = id_record::of(&parameters);
+        let record = json!(id_record::of(&parameters));
         assert_eq!(record["label"], "a\nb\n{\"baseline_by\":\"tolerance\",\"rest_ms\":5}");
-        assert_eq!(deserialize(Value::Object(record)).unwrap(), parameters);
+        assert_eq!(deserialize(record).unwrap(), parameters);
     }
 
     #[test]

@@ -35,6 +35,8 @@ use distkv_core::types::{Code, CodeError, Durability, NODES_MAX, ReadMode};
 use distkv_sim::timed::Costs;
 use faults::Fault;
 use serde::{Deserialize, Serialize};
+use std::borrow::Cow;
+use std::sync::LazyLock;
 use std::time::Duration;
 
 /// The name of DistKV as a store in experiment files.
@@ -49,8 +51,8 @@ impl Parameters {
     /// Returns a text that is equal for all repeats of one point.
     pub fn point_key(&self) -> String {
         let mut record = id_record::of(self);
-        record["seed"] = 0.into();
-        serde_json::Value::Object(record).to_string()
+        record.insert("seed", Cow::Owned(0.into()));
+        id_record::text(&record)
     }
 
     /// The highest number of clients in the run, each with a session.
@@ -279,8 +281,11 @@ impl Parameters {
 pub(crate) const CALIBRATION: &str = include_str!("../../experiments/calibration.json");
 
 pub(crate) fn built_in_costs() -> Option<Costs> {
-    let calibration: serde_json::Value = serde_json::from_str(CALIBRATION).ok()?;
-    Costs::deserialize(calibration.get("costs")?).ok()
+    static COSTS: LazyLock<Option<Costs>> = LazyLock::new(|| {
+        let calibration: serde_json::Value = serde_json::from_str(CALIBRATION).ok()?;
+        Costs::deserialize(calibration.get("costs")?).ok()
+    });
+    *COSTS
 }
 
 /// A trial and its position in an experiment.
@@ -303,23 +308,29 @@ impl Trial {
         self.config.point_key()
     }
 
-    /// Returns the parameters and the repetition as JSON. They determine the result, regardless of
+    /// Returns the parameters and the repetition as text. They determine the result, regardless of
     /// the experiment.
     pub fn content(&self) -> String {
-        serde_json::json!({ "repeat": self.repeat, "config": id_record::of(&self.config) })
-            .to_string()
+        format!("{} {}", self.repeat, id_record::text(&id_record::of(&self.config)))
     }
 
     /// Returns the trial's id: the XXH3-128 hash of its canonical JSON (sorted keys, no spaces), as
     /// 32 hexadecimal digits.
     pub fn id(&self) -> String {
-        let value = serde_json::json!({
-            "schema_version": super::result::SCHEMA_VERSION,
-            "experiment": self.experiment,
-            "repeat": self.repeat,
-            "config": id_record::of(&self.config),
+        /// The fields are in alphabetical order.
+        #[derive(Serialize)]
+        struct Canonical<'a> {
+            config: id_record::Record,
+            experiment: &'a str,
+            repeat: u32,
+            schema_version: u32,
+        }
+        let json = serde_json::to_vec(&Canonical {
+            config: id_record::of(&self.config),
+            experiment: &self.experiment,
+            repeat: self.repeat,
+            schema_version: super::result::SCHEMA_VERSION,
         });
-        // serde_json's map is a BTreeMap here (no preserve_order), hence the keys are sorted.
-        format!("{:032x}", xxhash_rust::xxh3::xxh3_128(value.to_string().as_bytes()))
+        format!("{:032x}", xxhash_rust::xxh3::xxh3_128(&json.expect("all keys are strings")))
     }
 }
