@@ -3,16 +3,12 @@
 use super::CliError;
 use super::EXPERIMENTS_DIR;
 use super::output::notice;
-use distkv_experiment::atomic_file::{ResultError, check_writable, write_generated};
-use distkv_experiment::facts::machines;
+use distkv_experiment::atomic_file::{check_writable, write_generated};
 use distkv_experiment::metric::Metric;
-use distkv_experiment::{TrialResult, kept};
-use distkv_report::folder::{Definitions, compare_predictions};
+use distkv_report::folder::{Definitions, compare_points, compare_predictions, compare_verdicts};
 use distkv_report::{
-    Agreement, CompareVerdict, Compared, Cost, Criterion, Prices, RunComparison, number_text,
-    reproduction_table, terminal_table,
+    Agreement, CompareVerdict, Criterion, Prices, RunComparison, reproduction_table,
 };
-use std::collections::{BTreeMap, BTreeSet};
 use std::path::{Path, PathBuf};
 
 /// Compare two runs: regressions, and which predictions were reproduced.
@@ -32,6 +28,9 @@ pub struct CompareArgs {
     /// Compare only the predictions, whose ratios carry over to other machines and profiles
     #[arg(long, conflicts_with_all = ["again", "metric", "threshold", "prices"])]
     pub claims: bool,
+    /// List all points and predictions, and not only those that have changed
+    #[arg(long)]
+    pub all: bool,
     /// A prediction is not reproduced if its confidence intervals show that the ratios differ by
     /// more than this
     #[arg(long, value_name = "PERCENT", default_value = "15%", value_parser = percent)]
@@ -45,9 +44,10 @@ pub struct CompareArgs {
     /// Smaller differences count as equal
     #[arg(long, value_name = "PERCENT", default_value = "5%", value_parser = percent)]
     pub threshold: f64,
-    /// Prices of CPU, disk and network [default: experiments/claims/prices.toml]
+    /// Also list the cost of an operation at each point, with the prices of CPU, disk and network in
+    /// this file [without FILE: experiments/claims/prices.toml]
     #[arg(long, value_name = "FILE")]
-    pub prices: Option<PathBuf>,
+    pub prices: Option<Option<PathBuf>>,
     /// Write the comparison to this file, as JSON
     #[arg(long, value_name = "FILE")]
     pub json: Option<PathBuf>,
@@ -62,13 +62,10 @@ pub fn run(args: &CompareArgs) -> Result<(), CliError> {
         }
         return Ok(());
     }
-    let points = judge_points(args);
-    // Points can be compared in runs without verdicts, too.
-    let claims = compare_predictions(&args.first, &args.second, args.tolerance).unwrap_or_default();
-    if claims.iter().any(|row| row.agreement != Agreement::NotMeasured) {
-        print!("\npredictions (--claims compares only these):\n{}", reproduction_table(&claims));
-    }
-    points
+    let comparison = print_changes(args).map_err(|error| error.with_exit_code(2))?;
+    let exit_code = explain_failure(args, &comparison);
+    println!("{}", comparison.tally());
+    exit_code.map_or(Ok(()), |code| Err(CliError::reported(code)))
 }
 
 /// Prints which claims were reproduced, and returns the number of those that were not.
@@ -91,155 +88,82 @@ fn judge_claims(args: &CompareArgs) -> Result<usize, CliError> {
     Ok(count(Agreement::NotReproduced))
 }
 
-fn judge_points(args: &CompareArgs) -> Result<(), CliError> {
-    let PointTable { compared, missing_count } =
-        print_table(args).map_err(|error| error.with_exit_code(2))?;
-    let count = compared.iter().filter(|row| row.verdict == CompareVerdict::Worse).count();
-    if count > 0 {
-        if args.again.is_none() {
-            println!(
-                "The machine itself may have changed between the runs: to find out, run the first \
-                 build again, and pass its results to --again."
-            );
-        }
-        bail!("{count} of {} points are worse by more than the threshold", compared.len());
-    }
-    if missing_count > 0 {
-        let problem = format!(
-            "{missing_count} points have valid trials in the first run and none in the second"
-        );
-        return Err(CliError::new(problem).with_exit_code(2));
-    }
-    if compared.iter().all(|row| row.interval.is_none()) {
-        let problem =
-            "no point has enough trials for a verdict: make both runs with --set repeats=3";
-        return Err(CliError::new(problem).with_exit_code(2));
-    }
-    Ok(())
-}
-
-/// The comparison of the points of two runs.
-struct PointTable {
-    compared: Vec<Compared>,
-    /// The number of points that the second run lacks.
-    missing_count: usize,
-}
-
-/// Gives the `results` of the run in `dir` the ids that their experiments have in `later`.
-fn follow_renamed(dir: &Path, results: &mut [TrialResult], later: &[TrialResult]) {
-    let ids = later.iter().map(|result| result.trial.experiment.as_str()).collect();
-    let renamed = kept::renamed(dir, &ids);
-    for TrialResult { trial, .. } in results {
-        if let Some(present) = renamed.get(&trial.experiment) {
-            trial.experiment.clone_from(present);
-        }
-    }
-}
-
-/// Compares the points of the runs, and prints the comparison.
-fn print_table(args: &CompareArgs) -> Result<PointTable, CliError> {
+/// Compares the points of the runs, and prints all of the comparison except its tally.
+fn print_changes(args: &CompareArgs) -> Result<RunComparison, CliError> {
+    let CompareArgs { first, second, metric, threshold, .. } = args;
     if let Some(file) = &args.json {
         check_writable(file)?;
     }
-    let prices = match &args.prices {
-        Some(file) => Prices::parse(&file.display().to_string(), &text_of(file)?)?,
-        None => Definitions::prices_at(Path::new(EXPERIMENTS_DIR))?,
-    };
-    let mut first = read(&args.first)?;
-    let second = read(&args.second)?;
-    follow_renamed(&args.first, &mut first, &second);
-    let again = args.again.as_deref().map(read).transpose()?.unwrap_or_default();
-    let Some(is_more_better) = args.metric.more_is_better() else {
+    let prices = args.prices.as_ref().map(|file| read_prices(file.as_deref())).transpose()?;
+    let Some(is_more_better) = metric.more_is_better() else {
         bail!(
             "neither higher nor lower values of this metric are better: choose a different \
              --metric"
         );
     };
-    let criterion = Criterion { metric: &args.metric, is_more_better, threshold: args.threshold };
-    let RunComparison { compared, missing, short_names: names } =
-        RunComparison::new(&first, &second, &again, criterion);
-    if compared.is_empty() {
+    let criterion = Criterion { metric, is_more_better, threshold: *threshold };
+    let comparison = compare_points(first, second, args.again.as_deref(), criterion, &notice)?;
+    if comparison.compared.is_empty() {
         bail!(
             "{} and {} have no valid trial in common that has the metric: run both with the same \
              experiments, profile and --set; to compare values of a parameter, make it an axis of \
              one experiment, such as value_bytes = [1024, 65536] under [axes]",
-            args.first.display(),
-            args.second.display()
+            first.display(),
+            second.display()
         );
     }
-    let headings = ["ratio", "95 % interval", "p (Holm)", "verdict", "point"];
-    let mut rows = vec![headings.map(str::to_owned)];
-    for row in &compared {
-        let Compared { point, ratio, interval, p_holm, verdict, .. } = row;
-        let interval =
-            interval.map_or("too few".to_owned(), |[low, high]| format!("{low:.3} to {high:.3}"));
-        let p = p_holm.map_or("-".to_owned(), |p| format!("{p:.4}"));
-        let verdict = match verdict {
-            CompareVerdict::Better => "better",
-            CompareVerdict::Worse => "WORSE",
-            CompareVerdict::Equal => "equal",
-            CompareVerdict::Undecided => "undecided",
-        };
-        rows.push([format!("{ratio:.3}"), interval, p, verdict.to_owned(), names[point].clone()]);
-    }
-    for point in &missing {
-        rows.push(["-", "-", "-", "MISSING", &names[point]].map(str::to_owned));
-    }
-    print!("{}", terminal_table(rows, &[0, 1, 2]));
-    print_costs(&compared, &names, &prices);
     if let Some(file) = &args.json {
-        write_generated(file, (serde_json::to_string_pretty(&compared)? + "\n").as_bytes())?;
+        let json = serde_json::to_string_pretty(&comparison.compared)? + "\n";
+        write_generated(file, json.as_bytes())?;
     }
-    Ok(PointTable { compared, missing_count: missing.len() })
+    if let Some(prices) = &prices {
+        println!("{}", comparison.cost_table(prices));
+    }
+    print_predictions(args);
+    match comparison.table(args.all).as_str() {
+        "" => println!("No ratio of {metric} shows a change; --all lists them."),
+        table => print!("Ratios of {metric}, the second run over the first:\n{table}"),
+    }
+    Ok(comparison)
 }
 
-fn text_of(file: &Path) -> Result<String, ResultError> {
-    distkv_store::system::text::read(file)
-        .map_err(|source| ResultError::Io { path: file.to_owned(), source })
+/// Prints the predictions that were not reproduced, or with `--all` every one.
+fn print_predictions(args: &CompareArgs) {
+    // Points can be compared in runs without verdicts, too.
+    let mut rows = compare_verdicts(&args.first, &args.second, args.tolerance).unwrap_or_default();
+    rows.retain(|row| args.all || row.agreement == Agreement::NotReproduced);
+    if rows.iter().any(|row| row.agreement != Agreement::NotMeasured) {
+        println!("Predictions, which --claims compares alone:\n{}", reproduction_table(&rows));
+    }
 }
 
-/// Prints the costs of an operation at every point, before and after.
-fn print_costs(compared: &[Compared], names: &BTreeMap<String, String>, prices: &Prices) {
-    let priced: Vec<_> =
-        compared.iter().filter_map(|row| Some((row.cost?, &names[&row.point]))).collect();
-    if priced.is_empty() {
-        return;
+/// Returns the exit code of a comparison that fails, and says what to do about it.
+fn explain_failure(args: &CompareArgs, comparison: &RunComparison) -> Option<u8> {
+    if comparison.count(CompareVerdict::Worse) > 0 {
+        if args.again.is_none() {
+            println!(
+                "The machine itself may have changed between the runs. To find out, run the\n\
+                 first build again, and pass its results to --again."
+            );
+        }
+        Some(1)
+    } else if !comparison.missing.is_empty() {
+        eprintln!("error: some points have valid trials in the first run and none in the second");
+        Some(2)
+    } else if comparison.compared.iter().all(|point| point.interval.is_none()) {
+        eprintln!(
+            "error: no point has enough trials for a verdict: make both runs with --set repeats=3"
+        );
+        Some(2)
+    } else {
+        None
     }
-    let money = format!("{}/million", prices.currency);
-    println!("\ncost per operation, summed over all nodes (medians, before > after):");
-    let mut rows = vec![["CPU us", "written B", "sent B", &money, "point"].map(str::to_owned)];
-    for ([before, after], point) in priced {
-        let both = |part: &dyn Fn(&Cost) -> Option<f64>| {
-            format!("{} > {}", cost_text(part(&before)), cost_text(part(&after)))
-        };
-        rows.push([
-            both(&|cost| Some(cost.cpu_us)),
-            both(&|cost| Some(cost.written_bytes)),
-            both(&|cost| cost.sent_bytes),
-            both(&|cost| prices.of_million(cost)),
-            point.clone(),
-        ]);
-    }
-    print!("{}", terminal_table(rows, &[0, 1, 2, 3]));
-    println!("prices: {}", prices.source);
 }
 
-fn cost_text(cost: Option<f64>) -> String {
-    cost.map_or_else(|| "-".to_owned(), number_text)
-}
-
-/// Reads the results of a run. Prints a notice if several builds or named hosts measured them.
-fn read(dir: &Path) -> Result<Vec<TrialResult>, ResultError> {
-    let results = TrialResult::read_noting(&dir.join("trials"), &notice)?;
-    let sources: BTreeSet<_> = results.iter().map(|result| result.provenance.code()).collect();
-    if sources.len() > 1 {
-        eprintln!("{}: contains trials from {} different builds", dir.display(), sources.len());
-    }
-    let counts = results.iter().map(|result| machines(&result.provenance.hosts));
-    for count in counts.filter(|count| *count > 0).collect::<BTreeSet<usize>>() {
-        eprintln!("{}: machines with nodes: {count}", dir.display());
-    }
-    Ok(results)
+fn read_prices(file: Option<&Path>) -> Result<Prices, CliError> {
+    let Some(file) = file else { return Ok(Definitions::prices_at(Path::new(EXPERIMENTS_DIR))?) };
+    let text = distkv_store::system::text::read(file).map_err(CliError::in_file(file))?;
+    Ok(Prices::parse(&file.display().to_string(), &text)?)
 }
 
 #[derive(Debug, thiserror::Error)]

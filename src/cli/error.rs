@@ -17,6 +17,16 @@ impl CliError {
         Self { text: text.to_string(), exit_code: 1 }
     }
 
+    /// A failure that the command has already explained, so that only its exit code remains.
+    pub const fn reported(exit_code: u8) -> Self {
+        Self { text: String::new(), exit_code }
+    }
+
+    /// True if there is nothing more to print.
+    pub const fn is_reported(&self) -> bool {
+        self.text.is_empty()
+    }
+
     /// For `map_err`: puts the path of a file before its error.
     pub fn in_file<E: Display>(file: &Path) -> impl Fn(E) -> Self {
         move |error| Self::new(format_args!("{}: {error}", file.display()))

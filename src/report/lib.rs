@@ -38,7 +38,7 @@ mod text;
 mod trials;
 
 pub use analysis::costs::Prices;
-pub use analysis::regression::{CompareVerdict, Compared, Criterion, RunComparison};
+pub use analysis::regression::{CompareVerdict, Criterion, RunComparison};
 pub use analysis::reproduction::{Agreement, Reproduction};
 pub use format::number_text;
 pub use format::table::terminal_table;

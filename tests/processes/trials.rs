@@ -436,10 +436,8 @@ fn numbers_of_other_measuring_code_are_measured_again_unless_they_are_kept() {
     assert_eq!((kept.len(), &kept[0].provenance), (1, &result.provenance));
     assert!(!reproduce(&[]).contains("before a change"));
     let (is_equal, said) = run_in(dir.path(), &["compare", "r", "r", "--json", "/dev/stdout"]);
-    assert!(
-        is_equal && said.contains("equal") && said.contains("\"verdict\": \"equal\""),
-        "{said}"
-    );
+    assert!(is_equal && said.contains("\"verdict\": \"equal\""), "{said}");
+    assert!(said.contains("Points: 0 worse, 0 better, ") && !said.contains("USD"), "{said}");
 }
 
 #[test]

@@ -7,12 +7,11 @@
 use crate::points::Cost;
 use crate::statistics::paired::{PAIRS_MIN, SIGNIFICANT, Tested, holm};
 use crate::trials::Trial;
+use distkv_experiment::Parameters;
 use distkv_experiment::metric::Metric;
 use distkv_experiment::stats::median;
-use distkv_experiment::{Parameters, TrialResult};
 use serde::Serialize;
-use std::collections::BTreeMap;
-use std::fmt::Write as _;
+use std::collections::{BTreeMap, BTreeSet};
 use std::sync::LazyLock;
 
 /// The comparison of two runs at one point that both contain.
@@ -20,6 +19,9 @@ use std::sync::LazyLock;
 pub struct Compared {
     /// The experiment, and the parameters that differ from their defaults.
     pub point: String,
+    /// The experiment, and the parameters that tell the point from its others.
+    #[serde(skip)]
+    pub short_name: String,
     /// Ratio of the second run to the first.
     pub ratio: f64,
     /// The 95 % confidence interval. It is `None` if there are fewer than three pairs, or if its
@@ -64,15 +66,16 @@ pub struct Criterion<'a> {
 pub struct RunComparison {
     /// The points that both runs have.
     pub compared: Vec<Compared>,
-    /// The names of the points that only the first run has.
-    pub missing: Vec<String>,
-    /// A short name for each point, by its full name.
-    pub short_names: BTreeMap<String, String>,
+    /// The short names of the points that only the first run has, by experiment.
+    pub missing: BTreeMap<String, Vec<String>>,
+    /// The difference below which runs are equal, as a share.
+    pub threshold: f64,
 }
 
 /// The valid trials of one point in one run.
-#[derive(Default)]
 struct Point<'a> {
+    experiment: &'a str,
+    parameters: ParameterTexts,
     /// By repeat; only trials that have the metric.
     measurements: BTreeMap<u32, Measurement<'a>>,
     costs: Vec<Cost>,
@@ -88,6 +91,7 @@ struct Measurement<'a> {
 /// The change at a point of both runs, before all p values are corrected together.
 struct Change {
     point: String,
+    short_name: String,
     /// It stands for the ratio if there are too few pairs for a test.
     median_ratio: f64,
     has_same_trials: bool,
@@ -109,26 +113,28 @@ impl RunComparison {
     /// `again` is a second run of the first binary, and may be empty. The difference between the
     /// two runs of that binary shows how much the machine itself may have changed between runs,
     /// which repeats within a run cannot show.
-    pub fn new(
-        first: &[TrialResult],
-        second: &[TrialResult],
-        again: &[TrialResult],
+    ///
+    /// `renamed` has the present ids of those experiments of `first` that had another one.
+    pub(crate) fn new(
+        [first, second, again]: [&[Trial]; 3],
+        renamed: &BTreeMap<String, String>,
         criterion: Criterion<'_>,
     ) -> Self {
-        let [first, second, again] = [first, second, again].map(Trial::from_results);
+        let [first, second, again] =
+            [first, second, again].map(|trials| points(trials, renamed, criterion.metric));
         let short_names = short_names(first.iter().chain(&second));
-        let second = points(&second, criterion.metric);
-        let again = points(&again, criterion.metric);
         let mut changes = Vec::new();
-        let mut missing = Vec::new();
-        for (name, before) in points(&first, criterion.metric) {
-            if before.measurements.is_empty() {
-                continue;
-            }
-            let drift = again.get(&name).map_or(0.0, |again| drift(&before, again));
-            match second.get(&name).and_then(|after| Change::new(&name, &before, after, drift)) {
+        let mut missing: BTreeMap<String, Vec<String>> = BTreeMap::new();
+        for (name, before) in first.iter().filter(|(_, point)| !point.measurements.is_empty()) {
+            let drift = again.get(name).map_or(0.0, |again| drift(before, again));
+            let short_name = &short_names[name.as_str()];
+            let change = |after| Change::new([name, short_name], before, after, drift);
+            match second.get(name).and_then(change) {
                 Some(change) => changes.push(change),
-                None => missing.push(name),
+                None => missing
+                    .entry(before.experiment.to_owned())
+                    .or_default()
+                    .push(short_name.clone()),
             }
         }
         let p_values: Vec<f64> =
@@ -139,13 +145,41 @@ impl RunComparison {
             let p_holm = if change.tested.is_some() { corrected.next() } else { None };
             compared.push(change.judge(p_holm, criterion));
         }
-        Self { compared, missing, short_names }
+        Self { compared, missing, threshold: criterion.threshold }
+    }
+
+    /// The number of points with this verdict.
+    pub fn count(&self, verdict: CompareVerdict) -> usize {
+        self.compared.iter().filter(|point| point.verdict == verdict).count()
+    }
+
+    /// The number of points that only the first run has.
+    pub fn missing_count(&self) -> usize {
+        self.missing.values().map(Vec::len).sum()
+    }
+
+    /// True if `point` is worse or better, or is undecided although its ratio is beyond the threshold
+    /// and no interval puts it down to noise.
+    pub(crate) fn has_changed(&self, point: &Compared) -> bool {
+        match point.verdict {
+            CompareVerdict::Better | CompareVerdict::Worse => true,
+            CompareVerdict::Equal => false,
+            CompareVerdict::Undecided => {
+                point.ratio.ln().abs() > self.threshold.ln_1p()
+                    && point.interval.is_none_or(|[low, high]| low > 1.0 || high < 1.0)
+            }
+        }
     }
 }
 
 impl Change {
     /// None if the two runs have no repeat of the point in common.
-    fn new(name: &str, before: &Point<'_>, after: &Point<'_>, drift: f64) -> Option<Self> {
+    fn new(
+        [name, short_name]: [&str; 2],
+        before: &Point<'_>,
+        after: &Point<'_>,
+        drift: f64,
+    ) -> Option<Self> {
         let mut pairs = Vec::new();
         let mut systematic_error: f64 = 0.0;
         let mut has_same_trials = true;
@@ -161,6 +195,7 @@ impl Change {
         let costs = Cost::median(&before.costs).zip(Cost::median(&after.costs));
         Some(Self {
             point: name.to_owned(),
+            short_name: short_name.to_owned(),
             median_ratio: median(&ratios).or_else(|| ratios.first().copied())?,
             has_same_trials,
             step_at_zero: step_at_zero(&pairs),
@@ -182,6 +217,7 @@ impl Change {
             verdict: self.verdict(p_holm, criterion),
             cost: self.cost,
             point: self.point,
+            short_name: self.short_name,
         }
     }
 
@@ -219,57 +255,101 @@ impl Criterion<'_> {
     }
 }
 
-/// A short name for each point of `trials`, by its full name. It consists of the experiment and the
-/// parameters that vary within that.
-fn short_names<'a>(trials: impl IntoIterator<Item = &'a Trial>) -> BTreeMap<String, String> {
-    let mut experiments: BTreeMap<&str, BTreeMap<String, ParameterTexts>> = BTreeMap::new();
-    for trial in trials {
-        let points = experiments.entry(trial.experiment()).or_default();
-        points.insert(point_name(trial), trial.parameters().texts());
+/// A short name for each of the `points`, by its full name.
+fn short_names<'a>(
+    points: impl Iterator<Item = (&'a String, &'a Point<'a>)>,
+) -> BTreeMap<&'a str, String> {
+    let mut experiments: BTreeMap<&str, BTreeMap<&str, &ParameterTexts>> = BTreeMap::new();
+    for (name, point) in points {
+        experiments.entry(point.experiment).or_default().insert(name, &point.parameters);
     }
     let mut names = BTreeMap::new();
-    for (experiment, points) in &experiments {
+    for (experiment, points) in experiments {
+        let keys = distinguishing_keys(&points.values().copied().collect::<Vec<_>>());
         for (full_name, texts) in points {
-            let mut name = (*experiment).to_owned();
-            for (key, text) in texts {
-                if points.values().any(|other| other.get(key) != Some(text)) {
-                    let _ = write!(name, " {key}={}", text.trim_matches('"'));
-                }
-            }
-            names.insert(full_name.clone(), name);
+            let values = keys.iter().filter_map(|key| {
+                let text = texts.get(*key)?.trim_matches('"');
+                (!text.is_empty()).then(|| format!(" {key}={text}"))
+            });
+            names.insert(full_name, experiment.to_owned() + &values.collect::<String>());
         }
     }
     names
 }
 
+/// The parameters that tell `points` apart, without those that follow from the ones before them.
+fn distinguishing_keys<'a>(points: &[&'a ParameterTexts]) -> Vec<&'a str> {
+    let changed = points.iter().flat_map(|texts| texts.keys().map(String::as_str));
+    let mut keys: Vec<&str> = changed.collect::<BTreeSet<_>>().into_iter().collect();
+    keys.retain(|key| points.iter().any(|texts| texts.get(*key) != points[0].get(*key)));
+    keys.sort_by_key(|key| {
+        let place = |list: &[&str]| list.iter().position(|listed| listed == key);
+        (place(&LEADING_KEYS).unwrap_or(usize::MAX), place(&FITTED_KEYS))
+    });
+    let mut chosen = Vec::new();
+    let mut told_apart = 1;
+    for key in keys {
+        chosen.push(key);
+        let rows = points.iter().map(|texts| chosen.iter().map(|key| texts.get(*key)).collect());
+        let count = rows.collect::<BTreeSet<Vec<_>>>().len();
+        if count == told_apart {
+            chosen.pop();
+        }
+        told_apart = count;
+    }
+    chosen
+}
+
+/// The parameters with which the name of a point begins.
+const LEADING_KEYS: [&str; 6] = ["store", "policy", "code", "workload", "value_bytes", "rate_mbit"];
+/// The parameters that files usually fit to the others.
+const FITTED_KEYS: [&str; 7] =
+    ["label", "clients", "records", "cache_bytes", "datagram_bytes", "duration_ms", "warmup_ms"];
+
 /// The values of parameters as text, by their names.
 type ParameterTexts = BTreeMap<String, String>;
 
-/// The name of a trial's point: its experiment, and the parameters that differ from their defaults.
-fn point_name(trial: &Trial) -> String {
+/// The name of a point: its experiment, and the parameters that differ from their defaults.
+fn point_name(experiment: &str, parameters: &ParameterTexts) -> String {
     static DEFAULTS: LazyLock<ParameterTexts> = LazyLock::new(|| Parameters::default().texts());
-    let changed: Vec<String> = trial
-        .parameters()
-        .texts()
+    let changed: Vec<String> = parameters
         .iter()
         .filter(|(key, text)| DEFAULTS.get(*key) != Some(text))
         .map(|(key, text)| format!("{key}={text}"))
         .collect();
-    format!("{} {}", trial.experiment(), changed.join(" "))
+    format!("{experiment} {}", changed.join(" "))
 }
 
-/// The points of a run, by their names.
-fn points<'a>(trials: &'a [Trial], metric: &Metric) -> BTreeMap<String, Point<'a>> {
-    let mut points: BTreeMap<String, Point<'a>> = BTreeMap::new();
+/// The points of a run, by their names. These leave out the costs of a simulation, so that runs with
+/// different calibrations can be compared.
+fn points<'a>(
+    trials: &'a [Trial],
+    renamed: &'a BTreeMap<String, String>,
+    metric: &Metric,
+) -> BTreeMap<String, Point<'a>> {
+    let mut groups: BTreeMap<(&str, &str), Vec<&Trial>> = BTreeMap::new();
     for trial in trials.iter().filter(|trial| trial.is_valid()) {
-        let point = points.entry(point_name(trial)).or_default();
-        if let Some(cost) = Cost::from_trial(trial) {
-            point.costs.push(cost);
-        }
-        if let Some(value) = metric.known_of(trial.result()) {
-            let systematic_error = metric.slack(trial.result());
-            let measurement = Measurement { trial, value, systematic_error };
-            point.measurements.insert(trial.repeat(), measurement);
+        groups.entry((trial.experiment(), trial.point_key())).or_default().push(trial);
+    }
+    let mut points = BTreeMap::new();
+    for ((id, _), trials) in groups {
+        let experiment = renamed.get(id).map_or(id, String::as_str);
+        let parameters = trials[0].parameters().texts();
+        let point = points.entry(point_name(experiment, &parameters)).or_insert(Point {
+            experiment,
+            parameters,
+            measurements: BTreeMap::new(),
+            costs: Vec::new(),
+        });
+        for trial in trials {
+            if let Some(cost) = Cost::from_trial(trial) {
+                point.costs.push(cost);
+            }
+            if let Some(value) = metric.known_of(trial.result()) {
+                let systematic_error = metric.slack(trial.result());
+                let measurement = Measurement { trial, value, systematic_error };
+                point.measurements.insert(trial.repeat(), measurement);
+            }
         }
     }
     points
@@ -306,7 +386,7 @@ fn step_at_zero(pairs: &[(f64, f64)]) -> Option<Direction> {
 mod tests {
     use super::*;
     use distkv_experiment::sample::sample;
-    use distkv_experiment::{Parameters, TrialKind};
+    use distkv_experiment::{TrialKind, TrialResult};
 
     const THROUGHPUT: Criterion<'static> =
         Criterion { metric: &Metric::Throughput, is_more_better: true, threshold: 0.05 };
@@ -325,7 +405,12 @@ mod tests {
         second: &[TrialResult],
         criterion: Criterion<'_>,
     ) -> RunComparison {
-        RunComparison::new(first, second, &[], criterion)
+        compare_with_drift([first, second, &[]], criterion)
+    }
+
+    fn compare_with_drift(runs: [&[TrialResult]; 3], criterion: Criterion<'_>) -> RunComparison {
+        let trials = runs.map(Trial::from_results);
+        RunComparison::new(trials.each_ref().map(Vec::as_slice), &BTreeMap::new(), criterion)
     }
 
     fn verdict_on(second: &[TrialResult]) -> CompareVerdict {
@@ -361,11 +446,12 @@ mod tests {
     #[test]
     fn a_point_is_named_by_plain_parameters() {
         let given = serde_json::json!({ "label": "mine", "rest_ms": 5, "seed": 3 });
-        let trial = Trial::new(sample("E1", 0, serde_json::from_value(given).unwrap(), 900));
-        assert_eq!(point_name(&trial), "E1 label=\"mine\" rest_ms=5");
-        let trials = [trial, Trial::new(run(900).remove(0))];
-        let names: Vec<String> = short_names(&trials).into_values().collect();
-        assert_eq!(names, ["E1 label= rest_ms=0", "E1 label=mine rest_ms=5"]);
+        let results =
+            [sample("E1", 0, serde_json::from_value(given).unwrap(), 900), run(900).remove(0)];
+        let compared = compare(&results, &results, THROUGHPUT).compared;
+        assert_eq!(compared[1].point, "E1 label=\"mine\" rest_ms=5");
+        let short_names = compared.iter().map(|point| &point.short_name);
+        assert!(short_names.eq(["E1 rest_ms=0", "E1 rest_ms=5"]), "the label adds nothing");
     }
 
     #[test]
@@ -416,7 +502,7 @@ mod tests {
         let first = run(1000);
         let second = run(1100);
         let verdict = |again: &[TrialResult]| {
-            RunComparison::new(&first, &second, again, THROUGHPUT).compared[0].verdict
+            compare_with_drift([&first, &second, again], THROUGHPUT).compared[0].verdict
         };
         assert_eq!(verdict(&[]), CompareVerdict::Worse);
         assert_eq!(verdict(&run(1000)), CompareVerdict::Worse);

@@ -4,13 +4,13 @@
 mod benchmarks;
 #[cfg(test)]
 mod budget_tests;
+mod comparison;
 mod definitions;
 mod draw;
 mod error;
 mod live;
 mod older_runs;
 mod read;
-mod reproduction;
 mod selection;
 #[cfg(test)]
 mod tests;
@@ -18,11 +18,11 @@ mod verdicts;
 mod wishes;
 
 pub use benchmarks::draw_benchmarks;
+pub use comparison::{compare_points, compare_predictions, compare_verdicts};
 pub use definitions::Definitions;
 pub use draw::{Drawn, Wanted};
 pub use error::FolderError;
 pub use live::LiveReport;
-pub use reproduction::compare_predictions;
 
 use crate::trials::Trial;
 use distkv_experiment::effort::Efforts;

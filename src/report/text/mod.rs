@@ -10,5 +10,6 @@ pub mod environment;
 pub mod predictions;
 pub mod quality;
 pub mod ratios;
+mod regression;
 pub mod reproduction;
 pub mod results;
