@@ -3,6 +3,7 @@
 //! The generator's own loop injects them, so one mechanism serves real and virtual time.
 
 use super::history::{HistoryRecorder, RecordedTarget};
+use super::outages::Outages;
 use crate::model::quantity;
 use crate::model::trial::faults::{Fault, FaultStep};
 use crate::systems::TestedStore;
@@ -31,6 +32,8 @@ pub(super) struct FaultedTarget<'a> {
     pub(super) noted: Measurement,
     clients: usize,
     healing: Option<Healing>,
+    /// None in a phase without faults.
+    outages: Option<Outages>,
     /// Largest length of a value; longer values are cut.
     value_bytes: usize,
 }
@@ -49,6 +52,7 @@ impl<'a> FaultedTarget<'a> {
         steps.sort_by_key(|(at_ms, ..)| *at_ms);
         Self {
             from: tested.target().now(),
+            outages: (!steps.is_empty()).then(Outages::default),
             steps: steps.into(),
             noted: Measurement::default(),
             tested,
@@ -57,6 +61,14 @@ impl<'a> FaultedTarget<'a> {
             recorder: None,
             value_bytes: usize::MAX,
         }
+    }
+
+    /// Returns all that it has noted, with the outages. The phase must have ended.
+    pub(super) fn finish(mut self) -> Measurement {
+        if let Some(outages) = self.outages {
+            outages.finish(self.tested.now(), &mut self.noted);
+        }
+        self.noted
     }
 
     fn target(&mut self) -> RecordedTarget<'_> {
@@ -68,7 +80,8 @@ impl<'a> FaultedTarget<'a> {
     fn inject_due(&mut self) -> Option<Instant> {
         while let Some((at_ms, ..)) = self.steps.front() {
             let at = self.from + Duration::from_millis(*at_ms);
-            if at > self.tested.target().now() {
+            let start = self.tested.target().now();
+            if at > start {
                 return Some(at);
             }
             let Some((_, action, text)) = self.steps.pop_front() else { break };
@@ -84,7 +97,11 @@ impl<'a> FaultedTarget<'a> {
                 *not_done.or_default() += 1.0;
                 format!("{text}: not done, {reason}")
             });
-            let elapsed = self.tested.target().now().saturating_duration_since(self.from);
+            let end = self.tested.target().now();
+            if let Some(outages) = &mut self.outages {
+                outages.injected(start, end);
+            }
+            let elapsed = end.saturating_duration_since(self.from);
             let at_ms = u64::try_from(elapsed.as_millis()).unwrap_or(u64::MAX);
             self.noted.events.push((at_ms, name));
             if is_done && action == Fault::Heal {
@@ -107,6 +124,9 @@ impl Target for FaultedTarget<'_> {
         if let Some(healing) = &mut self.healing {
             healing.asked.insert(client);
         }
+        if let Some(outages) = &mut self.outages {
+            outages.submitted(|| self.tested.now());
+        }
         self.target().submit(client, op);
     }
 
@@ -119,6 +139,9 @@ impl Target for FaultedTarget<'_> {
         let deadline = next.map_or(deadline, |next| next.min(deadline));
         let known = completions.len();
         self.target().wait(completions, deadline)?;
+        if let Some(outages) = &mut self.outages {
+            completions[known..].iter().for_each(|completion| outages.completed(completion));
+        }
         if let Some(healing) = &mut self.healing {
             for completion in &completions[known..] {
                 if healing.asked.contains(&completion.client) && !completion.outcome.is_bad() {

@@ -13,6 +13,7 @@ pub mod failover;
 pub(super) mod faults;
 mod history;
 pub(super) mod load;
+mod outages;
 pub(super) mod phase;
 pub(super) mod repair;
 pub mod supervisor;

@@ -26,10 +26,11 @@ const fn template<'a>(name: &'a str, title: &'a str, metric: &'a str) -> Templat
 }
 
 /// The figures of a file without any, as far as its trials record them.
-const FIGURES: [Template<'static>; 26] = [
+const FIGURES: [Template<'static>; 27] = [
     template("capacity", "Maximum sustained load", quantity::CAPACITY_OPS_PER_S),
     template("throughput", "Throughput", "throughput"),
     template(GAIN, "Throughput relative to the baseline", "throughput"),
+    template(TIMELINE, "Throughput over time", "throughput"),
     template("p50", "Median latency", "all_p50"),
     template("p99", "p99 latency", "all_p99"),
     template("get-p50", "Median read latency", "get_p50"),
@@ -69,6 +70,7 @@ const USUAL_AXES: [&str; 10] = [
 ];
 const GAIN: &str = "gain";
 const SENT: &str = "sent";
+const TIMELINE: &str = "timeline";
 
 /// Where the points come from that decide an experiment's default figures.
 #[derive(Clone, Copy, Debug)]
@@ -218,6 +220,7 @@ impl Experiment {
             let is_wanted = match template.name {
                 "disk" | "cpu" | "written" | "traffic" => has_program,
                 GAIN => self.baseline.is_some(),
+                TIMELINE => points.iter().any(|point| !point.faults.is_empty()),
                 SENT => coding_policies.len() > 1,
                 "get-p50" | "get-p99" | "put-p50" | "put-p99" => {
                     has_program || points.iter().any(|point| point.put_share().fract() > 0.0)
@@ -256,7 +259,13 @@ impl Experiment {
         let is_distribution = metric
             .parse::<Metric>()
             .is_ok_and(|metric| matches!(metric.latency(), Some((_, Statistic::Whole))));
-        let block = if is_distribution {
+        let block = if name == TIMELINE {
+            let (series, facet) = layout.without_x(points);
+            json!({
+                "id": id, "title": title, "kind": "timeline", "y": metric, "series": series,
+                "facet": facet, "width": "text",
+            })
+        } else if is_distribution {
             let (series, facet) = layout.without_x(points);
             let width = if facet.is_some() { "text" } else { "column" };
             json!({

@@ -16,8 +16,13 @@ use distkv_experiment::{Experiment, trials_csv};
 use std::path::{Path, PathBuf};
 
 /// Of the many figures of a sweep, those that its reader opens after the first.
-const MAIN_SWEEP_FIGURES: [&str; 4] =
-    ["sweep-break-even", "sweep-load-curve", "sweep-latency-distribution", "sweep-storage"];
+const MAIN_SWEEP_FIGURES: [&str; 5] = [
+    "sweep-timeline",
+    "sweep-break-even",
+    "sweep-load-curve",
+    "sweep-latency-distribution",
+    "sweep-storage",
+];
 
 /// The options of [`RunFolder::draw`]. By default, it writes all figures, the summary and the
 /// report.

@@ -136,7 +136,7 @@ impl PlainTrial<'_> {
         } else {
             run(&mut faulted)
         };
-        let mut noted = faulted.noted;
+        let mut noted = faulted.finish();
         let own = ran.map_err(|error| self.explain(&error))?;
         // Records that one phase inserted exist in the next.
         self.workload = self.workload.clone().grown(own.count(counter::INSERTED));

@@ -165,6 +165,11 @@ metrics! {
     /// afterwards (one sample per `heal`).
     "heal_ms" as HEAL_MS, samples(heals).words("time until all are served")
         .column(0, "heal_s", 1e3).term("recovery time after the partition");
+    /// The longest outage after a fault: a time of at least 100 ms in which clients wait and no
+    /// operation succeeds (one sample per entry of `faults`, which is 0 if there was none).
+    "outage_ms" as OUTAGE_MS, samples(has_faults).words("outage");
+    /// The length of an outage that had not ended when the trial did.
+    "unended_outage_ms" as UNENDED_OUTAGE_MS, number(has_faults).words("unended outage");
     /// The staleness of a read: the time since a newer value was acknowledged (one sample per stale
     /// read, up to 1,000).
     "staleness_ms" as STALENESS_MS, samples(is_eventual).words("age of a stale read")
@@ -452,6 +457,10 @@ fn is_repair(trial: &Parameters) -> bool {
 
 fn is_eventual(trial: &Parameters) -> bool {
     trial.has_load() && trial.read_mode == ReadMode::Eventual
+}
+
+fn has_faults(trial: &Parameters) -> bool {
+    !trial.faults.is_empty()
 }
 
 fn heals(trial: &Parameters) -> bool {

@@ -46,6 +46,9 @@ const DEFAULTS: &str = "id = 'sweep'\nrepeats = 0\n[fixed]\nvalue_bytes = 65536\
     warmup_ms = 200\nduration_ms = 1000\ninterval_ms = 250";
 /// Those of the defaults that mean nothing to a trace.
 const GENERATED_LOAD_KEYS: [&str; 4] = ["data_bytes", "records_max", "warmup_ms", "duration_ms"];
+/// The time for which a trial goes on after its last fault, and the interval of its timeline.
+const RECOVERY_MS: i64 = 3000;
+const FAULT_INTERVAL_MS: i64 = 100;
 /// The parameters of a case.
 const CLUSTER_KEYS: [&str; 4] = ["policy", "nodes", "code", "backend"];
 pub(super) const FILE: &str = "sweep.toml";
@@ -76,6 +79,7 @@ impl Sweep {
         let settings = UserSettings::apply(&self.set, &mut asked)?;
         adapt_to_workloads(&mut asked, &settings, notice)?;
         adapt_to_sites(&mut asked, &settings, notice)?;
+        adapt_to_faults(&mut asked, &settings, notice);
         for key in CLUSTER_KEYS {
             if let Some(value) = asked.fixed.remove(key) {
                 asked.axes.insert(key.to_owned(), vec![value]);
@@ -332,6 +336,25 @@ fn adapt_to_sites(
         }
     }
     Ok(())
+}
+
+/// Lets trials with faults go on beyond the last one, and gives them a finer timeline.
+fn adapt_to_faults(asked: &mut Experiment, settings: &UserSettings, notice: &dyn Fn(&str)) {
+    let steps = asked.fixed.get("faults").and_then(Value::as_array).into_iter().flatten();
+    let Some(last_ms) = steps.filter_map(|step| step.get("at_ms")?.as_integer()).max() else {
+        return;
+    };
+    if !settings.contains("interval_ms") {
+        asked.fixed.insert("interval_ms".to_owned(), FAULT_INTERVAL_MS.into());
+    }
+    let Some(Value::Integer(duration_ms)) = asked.fixed.get_mut("duration_ms") else { return };
+    if !settings.contains("duration_ms") {
+        *duration_ms = last_ms.saturating_add(RECOVERY_MS).max(*duration_ms);
+    } else if *duration_ms <= last_ms {
+        notice(&format!(
+            "faults: the trials end before the one at {last_ms} ms; raise duration_ms"
+        ));
+    }
 }
 
 fn compare_with_hybrid(asked: &mut Experiment) {
