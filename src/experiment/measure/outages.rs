@@ -105,8 +105,12 @@ mod tests {
     fn measured(steps: &[(u64, Step)]) -> (Vec<f64>, Option<f64>) {
         let start = Instant::now();
         let at = |ms: u64| start + Duration::from_millis(ms);
-        let completion =
-            |ms, outcome| TargetCompletion { client: 0, outcome, completed_at: at(ms) };
+        let completion = |ms, outcome| TargetCompletion {
+            client: 0,
+            outcome,
+            served_at: None,
+            completed_at: at(ms),
+        };
         let mut outages = Outages::default();
         for &(ms, step) in steps {
             match step {

@@ -220,7 +220,9 @@ impl Experiment {
             let is_wanted = match template.name {
                 "disk" | "cpu" | "written" | "traffic" => has_program,
                 GAIN => self.baseline.is_some(),
-                TIMELINE => points.iter().any(|point| !point.faults.is_empty()),
+                TIMELINE => {
+                    !self.is_undefined && points.iter().any(|point| !point.faults.is_empty())
+                }
                 SENT => coding_policies.len() > 1,
                 "get-p50" | "get-p99" | "put-p50" | "put-p99" => {
                     has_program || points.iter().any(|point| point.put_share().fract() > 0.0)

@@ -192,7 +192,8 @@ fn narrowest_profile(
     }
     if !run.defined.has(&experiment.id) {
         // Older runs have recorded only the profile that was given. The last one is the widest.
-        let given = run.state.option(&experiment.id, "--profile")?;
+        let given =
+            run.state.option(&experiment.id, "--profile").filter(|_| !experiment.is_undefined)?;
         return PROFILES.into_iter().find(|name| *name == given).or(PROFILES.last().copied());
     }
     let measured = points.iter().map(|point| point.first_trial().point_key()).collect();
