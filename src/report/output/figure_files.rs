@@ -8,22 +8,26 @@ use crate::render::plot::{Drawing, Theme};
 use crate::render::tables::{dagger_note, data_table, print_table};
 use crate::text::caption::full_method;
 use distkv_experiment::atomic_file::{ResultError, write_generated};
+use distkv_experiment::parallel;
 use std::path::Path;
 
 /// Writes the files of each figure into `dir`.
 pub fn write(dir: &Path, figures: &[Figure], theme: &Theme) -> Result<(), FigureError> {
     create_dir(dir)?;
-    for figure in figures {
-        let drawing = draw(theme, figure, figure.style.bare)?;
-        let path = |extension: &str| dir.join(format!("{}.{extension}", figure.id));
-        write_generated(&path("svg"), drawing.svg.as_bytes())?;
-        write_generated(&path("png"), &drawing.png)?;
-        write_generated(&path("pdf"), &drawing.pdf)?;
-        write_generated(&path("csv"), data_table(figure).csv().as_bytes())?;
-        write_generated(&path("tex"), latex_table(figure).as_bytes())?;
-        if let Some(json) = break_even_json::text(figure) {
-            write_generated(&path("json"), json.as_bytes())?;
-        }
+    parallel::try_map(figures, |figure| write_one(dir, figure, theme))?;
+    Ok(())
+}
+
+fn write_one(dir: &Path, figure: &Figure, theme: &Theme) -> Result<(), FigureError> {
+    let drawing = draw(theme, figure, figure.style.bare)?;
+    let path = |extension: &str| dir.join(format!("{}.{extension}", figure.id));
+    write_generated(&path("svg"), drawing.svg.as_bytes())?;
+    write_generated(&path("png"), &drawing.png)?;
+    write_generated(&path("pdf"), &drawing.pdf)?;
+    write_generated(&path("csv"), data_table(figure).csv().as_bytes())?;
+    write_generated(&path("tex"), latex_table(figure).as_bytes())?;
+    if let Some(json) = break_even_json::text(figure) {
+        write_generated(&path("json"), json.as_bytes())?;
     }
     Ok(())
 }

@@ -59,7 +59,21 @@ fn to_png(tree: &usvg::Tree, scale: f32) -> Result<Vec<u8>, PlotError> {
     let mut pixmap =
         tiny_skia::Pixmap::new(size.width(), size.height()).ok_or(PlotError::NoSize)?;
     resvg::render(tree, tiny_skia::Transform::from_scale(scale, scale), &mut pixmap.as_mut());
-    pixmap.encode_png().map_err(|error| PlotError::Png(error.into()))
+    encode_png(pixmap).map_err(|error| PlotError::Png(error.into()))
+}
+
+/// Most rows of a figure repeat the one above. The default search for a filter and for long matches
+/// would take longer than all the drawing.
+fn encode_png(pixmap: tiny_skia::Pixmap) -> Result<Vec<u8>, png::EncodingError> {
+    let mut bytes = Vec::new();
+    let mut encoder = png::Encoder::new(&mut bytes, pixmap.width(), pixmap.height());
+    encoder.set_color(png::ColorType::Rgba);
+    encoder.set_filter(png::Filter::Up);
+    encoder.set_deflate_compression(png::DeflateCompression::Level(1));
+    let mut writer = encoder.write_header()?;
+    writer.write_image_data(&pixmap.take_demultiplied())?;
+    writer.finish()?;
+    Ok(bytes)
 }
 
 /// One page of the figure's size, without a date or a random id: the same figure gives the same
