@@ -150,7 +150,7 @@ fn explain_failure(args: &CompareArgs, comparison: &RunComparison) -> Option<u8>
     } else if !comparison.missing.is_empty() {
         eprintln!("error: some points have valid trials in the first run and none in the second");
         Some(2)
-    } else if comparison.compared.iter().all(|point| point.interval.is_none()) {
+    } else if !comparison.has_intervals() {
         eprintln!(
             "error: no point has enough trials for a verdict: make both runs with --set repeats=3"
         );

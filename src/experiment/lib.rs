@@ -35,6 +35,7 @@ pub use model::result::{
     CALIBRATION_KEY, CodecResult, PhaseResult, Provenance, SCHEMA_VERSION, SET_ASIDE,
     StoredLatency, TimelineEvent, TimelinePoint, TrialOutcome, TrialResult, converted,
 };
+pub use model::trial::faults::{Fault, FaultStep};
 pub use model::trial::{
     BaselineBy, DISTKV, STORE_NAMES, Shaper, StoreKind, Trial, TrialKind, TrialTarget, has_values,
 };

@@ -42,5 +42,4 @@ pub use analysis::regression::{CompareVerdict, Criterion, RunComparison};
 pub use analysis::reproduction::{Agreement, Reproduction};
 pub use format::number_text;
 pub use format::table::terminal_table;
-pub use points::Cost;
 pub use text::reproduction::reproduction_table;

@@ -5,6 +5,7 @@
 use super::history::{HistoryRecorder, RecordedTarget};
 use super::outages::Outages;
 use crate::model::quantity;
+use crate::model::result::TimelineEvent;
 use crate::model::trial::faults::{Fault, FaultStep};
 use crate::systems::TestedStore;
 use distkv_bench::{Measurement, Target, TargetCompletion, TargetError, TargetOp};
@@ -95,7 +96,7 @@ impl<'a> FaultedTarget<'a> {
             let name = done.unwrap_or_else(|reason| {
                 let not_done = self.noted.numbers.entry(quantity::FAULTS_NOT_DONE.to_owned());
                 *not_done.or_default() += 1.0;
-                format!("{text}: not done, {reason}")
+                format!("{text}{}{reason}", TimelineEvent::NOT_DONE)
             });
             let end = self.tested.target().now();
             if let Some(outages) = &mut self.outages {

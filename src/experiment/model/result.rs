@@ -427,6 +427,16 @@ impl PhaseResult {
     }
 }
 
+impl TimelineEvent {
+    /// The words between the action of a fault and the reason why it could not be injected.
+    pub(crate) const NOT_DONE: &str = ": not done, ";
+
+    /// The reason why this fault could not be injected, if it could not.
+    pub fn refusal(&self) -> Option<&str> {
+        self.name.split_once(Self::NOT_DONE).map(|(_, reason)| reason)
+    }
+}
+
 impl StoredLatency {
     /// Summarises a histogram of microseconds.
     ///

@@ -224,6 +224,11 @@ impl Experiment {
         self.figures.iter().any(|figure| figure.id.eq_ignore_ascii_case(name))
     }
 
+    /// True if it has a file that leaves its figures to the defaults, as that of a sweep does.
+    pub const fn is_sweep(&self) -> bool {
+        !self.has_figures && !self.is_undefined
+    }
+
     /// True if the file fixes the number of repeats under `profile`.
     pub(crate) fn has_repeats_under(&self, profile: &str) -> bool {
         let in_profile = self.profile.get(profile).and_then(|profile| profile.repeats);

@@ -4,13 +4,15 @@
 //! family for Holm's correction. A difference below the threshold counts as equal, whatever its p
 //! value.
 
-use crate::points::Cost;
+use crate::comparisons::Ratio;
+use crate::format::Bounded;
+use crate::points::{Cost, Point, PointTable};
 use crate::statistics::paired::{PAIRS_MIN, SIGNIFICANT, Tested, holm};
 use crate::trials::Trial;
 use distkv_experiment::Parameters;
 use distkv_experiment::metric::Metric;
-use distkv_experiment::stats::median;
-use serde::Serialize;
+use distkv_experiment::stats::{Estimate, median};
+use serde::{Serialize, Serializer};
 use std::collections::{BTreeMap, BTreeSet};
 use std::sync::LazyLock;
 
@@ -22,11 +24,10 @@ pub struct Compared {
     /// The experiment, and the parameters that tell the point from its others.
     #[serde(skip)]
     pub short_name: String,
-    /// Ratio of the second run to the first.
-    pub ratio: f64,
-    /// The 95 % confidence interval. It is `None` if there are fewer than three pairs, or if its
-    /// limits differ by a factor of more than 100.
-    pub interval: Option<[f64; 2]>,
+    /// The second run over the first. It has no interval if there are fewer than three pairs, or if
+    /// the limits would differ by a factor of more than 100.
+    #[serde(flatten, serialize_with = "serialize_ratio")]
+    pub(crate) ratio: Ratio,
     /// The p-value after Holm's correction over all points.
     pub p_holm: Option<f64>,
     /// The verdict on the second run relative to the first.
@@ -72,20 +73,11 @@ pub struct RunComparison {
     pub threshold: f64,
 }
 
-/// The valid trials of one point in one run.
-struct Point<'a> {
+/// A point of one run, with what names it in both runs.
+struct Named<'a> {
     experiment: &'a str,
     parameters: ParameterTexts,
-    /// By repeat; only trials that have the metric.
-    measurements: BTreeMap<u32, Measurement<'a>>,
-    costs: Vec<Cost>,
-}
-
-struct Measurement<'a> {
-    trial: &'a Trial,
-    value: f64,
-    /// See [`Metric::slack`].
-    systematic_error: f64,
+    point: &'a Point<'a>,
 }
 
 /// The change at a point of both runs, before all p values are corrected together.
@@ -94,6 +86,7 @@ struct Change {
     short_name: String,
     /// It stands for the ratio if there are too few pairs for a test.
     median_ratio: f64,
+    pair_count: usize,
     has_same_trials: bool,
     /// Some if every pair rises from 0, or every pair falls to 0.
     step_at_zero: Option<Direction>,
@@ -116,19 +109,26 @@ impl RunComparison {
     ///
     /// `renamed` has the present ids of those experiments of `first` that had another one.
     pub(crate) fn new(
-        [first, second, again]: [&[Trial]; 3],
+        [first, second, again]: [&PointTable<'_>; 3],
         renamed: &BTreeMap<String, String>,
         criterion: Criterion<'_>,
     ) -> Self {
         let [first, second, again] =
-            [first, second, again].map(|trials| points(trials, renamed, criterion.metric));
+            [first, second, again].map(|table| named_points(table, renamed));
+        let metric = criterion.metric;
         let short_names = short_names(first.iter().chain(&second));
         let mut changes = Vec::new();
         let mut missing: BTreeMap<String, Vec<String>> = BTreeMap::new();
-        for (name, before) in first.iter().filter(|(_, point)| !point.measurements.is_empty()) {
-            let drift = again.get(name).map_or(0.0, |again| drift(before, again));
+        for (name, before) in &first {
+            if known_values(before.point, metric).is_empty() {
+                continue;
+            }
+            let drift =
+                again.get(name).map_or(0.0, |again| drift(before.point, again.point, metric));
             let short_name = &short_names[name.as_str()];
-            let change = |after| Change::new([name, short_name], before, after, drift);
+            let change = |after: &Named<'_>| {
+                Change::new([name, short_name], [before.point, after.point], metric, drift)
+            };
             match second.get(name).and_then(change) {
                 Some(change) => changes.push(change),
                 None => missing
@@ -158,6 +158,11 @@ impl RunComparison {
         self.missing.values().map(Vec::len).sum()
     }
 
+    /// True if some point has enough trials for a verdict.
+    pub fn has_intervals(&self) -> bool {
+        self.compared.iter().any(|point| point.interval().is_some())
+    }
+
     /// True if `point` is worse or better, or is undecided although its ratio is beyond the threshold
     /// and no interval puts it down to noise.
     pub(crate) fn has_changed(&self, point: &Compared) -> bool {
@@ -165,38 +170,57 @@ impl RunComparison {
             CompareVerdict::Better | CompareVerdict::Worse => true,
             CompareVerdict::Equal => false,
             CompareVerdict::Undecided => {
-                point.ratio.ln().abs() > self.threshold.ln_1p()
-                    && point.interval.is_none_or(|[low, high]| low > 1.0 || high < 1.0)
+                point.ratio.value().ln().abs() > self.threshold.ln_1p() && !point.ratio.may_be_one()
             }
         }
     }
+}
+
+impl Compared {
+    /// The 95 % confidence interval of its ratio.
+    pub(crate) fn interval(&self) -> Option<[f64; 2]> {
+        interval(&self.ratio)
+    }
+}
+
+fn interval(Ratio { estimate, .. }: &Ratio) -> Option<[f64; 2]> {
+    Some([estimate.low?, estimate.high?])
+}
+
+fn serialize_ratio<S: Serializer>(ratio: &Ratio, to: S) -> Result<S::Ok, S::Error> {
+    #[derive(Serialize)]
+    struct Fields {
+        ratio: f64,
+        interval: Option<[f64; 2]>,
+    }
+    Fields { ratio: ratio.value(), interval: interval(ratio) }.serialize(to)
 }
 
 impl Change {
     /// None if the two runs have no repeat of the point in common.
     fn new(
         [name, short_name]: [&str; 2],
-        before: &Point<'_>,
-        after: &Point<'_>,
+        [before, after]: [&Point<'_>; 2],
+        metric: &Metric,
         drift: f64,
     ) -> Option<Self> {
         let mut pairs = Vec::new();
         let mut systematic_error: f64 = 0.0;
         let mut has_same_trials = true;
-        for (repeat, new) in &after.measurements {
-            let Some(old) = before.measurements.get(repeat) else { continue };
+        for [(old_trial, old), (new_trial, new)] in paired(before, after, metric) {
             // Two values of 0 are equal.
-            let are_both_zero = new.value == 0.0 && old.value == 0.0;
-            pairs.push(if are_both_zero { (1.0, 1.0) } else { (new.value, old.value) });
-            systematic_error = systematic_error.max(new.systematic_error + old.systematic_error);
-            has_same_trials &= new.trial.result() == old.trial.result();
+            pairs.push(if new == 0.0 && old == 0.0 { (1.0, 1.0) } else { (new, old) });
+            let slack = metric.slack(old_trial.result()) + metric.slack(new_trial.result());
+            systematic_error = systematic_error.max(slack);
+            has_same_trials = has_same_trials && new_trial.result() == old_trial.result();
         }
         let ratios: Vec<f64> = pairs.iter().map(|(new, old)| new / old).collect();
-        let costs = Cost::median(&before.costs).zip(Cost::median(&after.costs));
+        let costs = before.cost().zip(after.cost());
         Some(Self {
             point: name.to_owned(),
             short_name: short_name.to_owned(),
             median_ratio: median(&ratios).or_else(|| ratios.first().copied())?,
+            pair_count: pairs.len(),
             has_same_trials,
             step_at_zero: step_at_zero(&pairs),
             tested: Tested::of(&pairs, 1.0, systematic_error + drift),
@@ -210,9 +234,14 @@ impl Change {
         } else {
             self.tested.and_then(|tested| tested.telling(0.05))
         };
+        let estimate = Estimate {
+            median: self.tested.map_or(self.median_ratio, |tested| tested.ratio),
+            low: interval.map(|[low, _]| low),
+            high: interval.map(|[_, high]| high),
+            trials: self.pair_count,
+        };
         Compared {
-            ratio: self.tested.map_or(self.median_ratio, |tested| tested.ratio),
-            interval,
+            ratio: Ratio { estimate, bounded: Bounded::Exact },
             p_holm,
             verdict: self.verdict(p_holm, criterion),
             cost: self.cost,
@@ -257,7 +286,7 @@ impl Criterion<'_> {
 
 /// A short name for each of the `points`, by its full name.
 fn short_names<'a>(
-    points: impl Iterator<Item = (&'a String, &'a Point<'a>)>,
+    points: impl Iterator<Item = (&'a String, &'a Named<'a>)>,
 ) -> BTreeMap<&'a str, String> {
     let mut experiments: BTreeMap<&str, BTreeMap<&str, &ParameterTexts>> = BTreeMap::new();
     for (name, point) in points {
@@ -322,49 +351,46 @@ fn point_name(experiment: &str, parameters: &ParameterTexts) -> String {
 
 /// The points of a run, by their names. These leave out the costs of a simulation, so that runs with
 /// different calibrations can be compared.
-fn points<'a>(
-    trials: &'a [Trial],
+fn named_points<'a>(
+    table: &'a PointTable<'a>,
     renamed: &'a BTreeMap<String, String>,
-    metric: &Metric,
-) -> BTreeMap<String, Point<'a>> {
-    let mut groups: BTreeMap<(&str, &str), Vec<&Trial>> = BTreeMap::new();
-    for trial in trials.iter().filter(|trial| trial.is_valid()) {
-        groups.entry((trial.experiment(), trial.point_key())).or_default().push(trial);
-    }
-    let mut points = BTreeMap::new();
-    for ((id, _), trials) in groups {
+) -> BTreeMap<String, Named<'a>> {
+    let named = |point: &'a Point<'a>| {
+        let id = point.first_trial().experiment();
         let experiment = renamed.get(id).map_or(id, String::as_str);
-        let parameters = trials[0].parameters().texts();
-        let point = points.entry(point_name(experiment, &parameters)).or_insert(Point {
-            experiment,
-            parameters,
-            measurements: BTreeMap::new(),
-            costs: Vec::new(),
-        });
-        for trial in trials {
-            if let Some(cost) = Cost::from_trial(trial) {
-                point.costs.push(cost);
-            }
-            if let Some(value) = metric.known_of(trial.result()) {
-                let systematic_error = metric.slack(trial.result());
-                let measurement = Measurement { trial, value, systematic_error };
-                point.measurements.insert(trial.repeat(), measurement);
-            }
-        }
-    }
-    points
+        let parameters = point.parameters().texts();
+        (point_name(experiment, &parameters), Named { experiment, parameters, point })
+    };
+    table.all().filter(|point| !point.trials.is_empty()).map(named).collect()
+}
+
+/// The trials of `point` that have enough operations for `metric`, with their values, by repeat.
+fn known_values<'a>(point: &Point<'a>, metric: &Metric) -> BTreeMap<u32, (&'a Trial, f64)> {
+    let measured = point.measured(metric);
+    let values = point.trials.iter().zip(&measured.values);
+    values
+        .filter(|(trial, _)| !metric.lacks_operations(trial.result()))
+        .filter_map(|(trial, value)| Some((trial.repeat(), (*trial, (*value)?))))
+        .collect()
+}
+
+/// The trials of each repeat that a point has in both runs. Unlike the pairs within one run, these
+/// may be of different builds.
+fn paired<'a>(
+    first: &Point<'a>,
+    second: &Point<'a>,
+    metric: &Metric,
+) -> Vec<[(&'a Trial, f64); 2]> {
+    let earlier = known_values(first, metric);
+    let later = known_values(second, metric).into_iter();
+    later.filter_map(|(repeat, later)| Some([*earlier.get(&repeat)?, later])).collect()
 }
 
 /// The mean ratio of two runs of one binary, as the absolute value of its logarithm.
-fn drift(first: &Point<'_>, again: &Point<'_>) -> f64 {
-    let mut logarithms = Vec::new();
-    for (repeat, repeated) in &again.measurements {
-        let Some(original) = first.measurements.get(repeat) else { continue };
-        let ratio = repeated.value / original.value;
-        if ratio > 0.0 && ratio.is_finite() {
-            logarithms.push(ratio.ln());
-        }
-    }
+fn drift(first: &Point<'_>, again: &Point<'_>, metric: &Metric) -> f64 {
+    let pairs = paired(first, again, metric).into_iter();
+    let ratios = pairs.map(|[(_, original), (_, repeated)]| repeated / original);
+    let logarithms: Vec<f64> = ratios.map(f64::ln).filter(|log| log.is_finite()).collect();
     (logarithms.iter().sum::<f64>() / (logarithms.len() as f64).max(1.0)).abs()
 }
 
@@ -410,7 +436,11 @@ mod tests {
 
     fn compare_with_drift(runs: [&[TrialResult]; 3], criterion: Criterion<'_>) -> RunComparison {
         let trials = runs.map(Trial::from_results);
-        RunComparison::new(trials.each_ref().map(Vec::as_slice), &BTreeMap::new(), criterion)
+        RunComparison::new(
+            trials.each_ref().map(PointTable::new).each_ref(),
+            &BTreeMap::new(),
+            criterion,
+        )
     }
 
     fn verdict_on(second: &[TrialResult]) -> CompareVerdict {
@@ -476,7 +506,7 @@ mod tests {
         let mut other = stalled.clone();
         other.provenance.started_at = "later".to_owned();
         let point = compare(&[stalled], &[other], THROUGHPUT).compared.remove(0);
-        assert_eq!(point.ratio, 1.0);
+        assert_eq!(point.ratio.value(), 1.0);
         assert_eq!(point.verdict, CompareVerdict::Undecided);
     }
 

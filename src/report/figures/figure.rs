@@ -37,6 +37,8 @@ pub struct Extras {
     pub panels_per_row: Option<NonZeroUsize>,
     /// Further sentences of the caption, without their last full stop.
     pub caption: Vec<String>,
+    /// The faults that all trials of a default figure have had, which its caption names.
+    pub faults: Vec<distkv_experiment::FaultStep>,
     /// For a load curve of an experiment file, its throughput and its latency over the number of
     /// clients. These panels are compared and tabulated, but not drawn.
     pub by_clients: Vec<Panel>,

@@ -5,6 +5,7 @@ use super::{FolderError, RunFolder};
 use crate::analysis::predictions::{Prediction, claims_json};
 use crate::analysis::regression::{Criterion, RunComparison};
 use crate::analysis::reproduction::{ComparedRun, Reproduction, Setups, compare};
+use crate::points::PointTable;
 use crate::trials::Trial;
 use distkv_experiment::facts::machines;
 use distkv_experiment::{DefinedPoints, kept};
@@ -27,7 +28,8 @@ pub fn compare_points(
     let ids: BTreeSet<&str> = after.iter().map(Trial::experiment).collect();
     let has_other_ids = before.iter().any(|trial| !ids.contains(trial.experiment()));
     let renamed = if has_other_ids { kept::renamed(first, &ids) } else { BTreeMap::new() };
-    Ok(RunComparison::new([&before, &after, &again], &renamed, criterion))
+    let tables = [&before, &after, &again].map(PointTable::new);
+    Ok(RunComparison::new(tables.each_ref(), &renamed, criterion))
 }
 
 /// Reads the trials of a run. Gives a notice if several builds or named hosts measured them.

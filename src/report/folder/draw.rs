@@ -107,23 +107,18 @@ impl RunFolder<'_> {
         let figure_reports = FigureReport::for_all(&figures);
         let mut places = self.write_extras(out, wanted, &figure_reports, &theme)?;
         trials_csv::write(out, self.trials.iter().map(Trial::result))?;
-        self.with_run(points, &figure_reports, &problems, |run| {
-            let report = &Report::new(run);
-            // The page and `results.json` describe the experiments as their files define them. The
-            // terminal, the summary and the tables consider only the figures that were asked for.
-            let narrowed = run.narrowed_to(&experiments).map(Report::new);
-            let asked = narrowed.as_ref().unwrap_or(report);
+        self.with_report(points, &figure_reports, &problems, |report| {
             if wanted.paper {
-                chapter::write(&out.join("paper"), asked, &theme)?;
+                chapter::write(&out.join("paper"), report, &theme)?;
                 places.push(("appendix", appendix::write(out, report)?));
             }
-            for answered in asked.answered() {
+            for answered in report.answered() {
                 if let Some(table) = &answered.configurations {
                     let path = configurations::write(out, &answered.experiment.id, table)?;
                     places.push(("table", path));
                 }
             }
-            let summary = summary::text(asked);
+            let summary = summary::text(report);
             write_generated(&out.join("summary.md"), summary.as_bytes())?;
             places.push(("data", results_json::write(out, report)?));
             for figure in main_sweep_figures(&figures) {
@@ -131,7 +126,7 @@ impl RunFolder<'_> {
             }
             places.push(("figures", out.join("figures")));
             places.push(("report", self.write_page(out, report, &figures)?));
-            Ok(Drawn { text: terminal::report(asked), places })
+            Ok(Drawn { text: terminal::report(report), places })
         })
     }
 
@@ -190,20 +185,9 @@ impl RunFolder<'_> {
         problems: &[FigureProblem],
         write: impl FnOnce(&Report<'_>) -> Result<T, FolderError>,
     ) -> Result<T, FolderError> {
-        self.with_run(points, figures, problems, |run| write(&Report::new(run)))
-    }
-
-    /// Reads the stored verdicts and the state, and passes all that a report needs to `write`.
-    fn with_run<T>(
-        &self,
-        points: &PointTable<'_>,
-        figures: &[FigureReport<'_>],
-        problems: &[FigureProblem],
-        write: impl FnOnce(Run<'_>) -> Result<T, FolderError>,
-    ) -> Result<T, FolderError> {
         let predictions = read_predictions(self.dir)?;
         let state = RunState::read(self.dir)?;
-        write(Run {
+        write(&Report::new(Run {
             dir: self.dir,
             experiments: &self.definitions.experiments,
             defined: &self.defined,
@@ -217,7 +201,7 @@ impl RunFolder<'_> {
             predictions: &predictions,
             state: &state,
             efforts: &self.efforts,
-        })
+        }))
     }
 
     /// The experiments, each with the figures that its runs were asked for.

@@ -12,7 +12,7 @@ use crate::points::Point;
 use crate::text::answer::{AnswerText, Evidence, answer};
 use crate::text::configurations::ConfigurationTable;
 use crate::text::costs::cost_table;
-use crate::text::{environment, predictions};
+use crate::text::{environment, faults, predictions};
 use crate::trials::Trial;
 use distkv_experiment::{Experiment, PROFILES};
 
@@ -40,6 +40,8 @@ pub struct ExperimentReport<'a> {
     pub answer: AnswerText,
     /// Its table of configurations, if its file asks for one.
     pub configurations: Option<ConfigurationTable>,
+    /// That table for all figures of its file, if the run was asked for only some. The page shows it.
+    pub unasked_configurations: Option<ConfigurationTable>,
     pub costs: Option<Table>,
     /// Its predictions, without sanity checks.
     pub predictions: Vec<&'a Prediction>,
@@ -55,8 +57,14 @@ impl<'a> ExperimentReport<'a> {
             .iter()
             .filter(|prediction| !prediction.is_check && prediction.experiment == id)
             .collect();
-        let Tabulated { configurations, sweep_contrasts } =
-            Tabulated::new(run, experiment, &points);
+        let mut asked = [experiment.clone()];
+        run.efforts.keep_wanted_figures(&mut asked);
+        let [asked] = &asked;
+        let Tabulated { configurations, sweep_contrasts, outages } =
+            Tabulated::new(run, asked, &points);
+        let has_unasked = asked.figures.len() < experiment.figures.len();
+        let unasked_configurations =
+            has_unasked.then(|| Tabulated::new(run, experiment, &points).configurations).flatten();
         let sweep_table = if sweep_contrasts.is_some() { configurations.as_ref() } else { None };
         let analyses: Vec<&FigureAnalysis<'_>> =
             figures.iter().map(|report| &report.analysis).collect();
@@ -64,7 +72,11 @@ impl<'a> ExperimentReport<'a> {
             let contrasts =
                 sweep_contrasts.unwrap_or_else(|| Contrasts::from_figure(&main.datasets[0]));
             let (figures, points, contrasts) = (&analyses, &points, &contrasts);
-            answer(Evidence { experiment, figures, points, contrasts, sweep_table })
+            let mut answer =
+                answer(Evidence { experiment: asked, figures, points, contrasts, sweep_table });
+            let before_caveat = answer.sentences.len() - usize::from(answer.has_caveat);
+            answer.sentences.splice(before_caveat..before_caveat, outages);
+            answer
         } else {
             answer_from_predictions(&predictions)
         };
@@ -89,6 +101,7 @@ impl<'a> ExperimentReport<'a> {
             problems: run.problems.iter().filter(|problem| problem.experiment == id).collect(),
             answer,
             configurations,
+            unasked_configurations,
             predictions,
         }
     }
@@ -143,13 +156,15 @@ struct Tabulated {
     configurations: Option<ConfigurationTable>,
     /// None unless that table is the answer, as it is in a sweep.
     sweep_contrasts: Option<Contrasts>,
+    /// The sentences on the faults of a sweep.
+    outages: Vec<String>,
 }
 
 impl Tabulated {
     fn new(run: &Run<'_>, experiment: &Experiment, points: &[&Point<'_>]) -> Self {
         let Some(disks) = experiment.disks else {
             let configurations = table_of_panels(experiment, points);
-            return Self { configurations, sweep_contrasts: None };
+            return Self { configurations, ..Self::default() };
         };
         let Some(rows) = Configurations::new(experiment, points, disks, run.prices) else {
             return Self::default();
@@ -160,6 +175,7 @@ impl Tabulated {
                 .answers
                 .is_empty()
                 .then(|| Contrasts::from_configurations(&rows)),
+            outages: if experiment.is_sweep() { faults::sentences(&rows) } else { Vec::new() },
         }
     }
 }

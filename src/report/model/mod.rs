@@ -1,5 +1,4 @@
-//! The model of a run's results. Every output reads nothing else. It is computed once, and once
-//! more for the outputs that leave out the figures for which a run was not asked.
+//! The model of a run's results. Every output reads nothing else. It is computed once.
 
 mod chapter;
 mod commands;
@@ -171,17 +170,7 @@ impl<'a> FigureReport<'a> {
     }
 }
 
-impl<'a> Run<'a> {
-    /// The same run with `experiments`, which are its own with some of their figures; None if they
-    /// have all figures, so that the report would be the same.
-    pub fn narrowed_to(self, experiments: &'a [Experiment]) -> Option<Self> {
-        let mut pairs = self.experiments.iter().zip(experiments);
-        if pairs.all(|(whole, part)| whole.figures.len() == part.figures.len()) {
-            return None;
-        }
-        Some(Self { experiments, ..self })
-    }
-
+impl Run<'_> {
     /// The folder as given; of an absolute path only the last part, because reports are passed on.
     fn name(&self) -> String {
         match self.dir.file_name() {

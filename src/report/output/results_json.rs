@@ -35,7 +35,20 @@ struct Point<'a> {
     storage_overhead: Option<Number>,
     storage_overhead_passing: Option<Number>,
     latency: BTreeMap<&'static str, Latency>,
+    #[serde(skip_serializing_if = "Vec::is_empty")]
+    faults: Vec<Fault>,
     metrics: BTreeMap<String, Number>,
+}
+
+/// A fault, and the outage after it.
+#[derive(Serialize)]
+struct Fault {
+    name: String,
+    at_ms: u64,
+    trials: usize,
+    trials_with_outage: usize,
+    outage_ms: Option<f64>,
+    is_lower_bound: bool,
 }
 
 #[derive(Serialize)]
@@ -140,6 +153,7 @@ impl<'a> Point<'a> {
             storage_overhead: storage.overhead.map(Number::from),
             storage_overhead_passing: storage.transient_overhead.map(Number::from),
             latency: OPERATION_KINDS.into_iter().filter_map(latency).collect(),
+            faults: faults(point),
             metrics: further_metrics(experiment).into_iter().filter_map(number).collect(),
         }
     }
@@ -226,6 +240,23 @@ fn further_metrics(experiment: &Experiment) -> Vec<&Metric> {
     }
     metrics.retain(|metric| metric.latency().is_none() && **metric != Metric::Throughput);
     metrics
+}
+
+/// Empty for trials from before outages were measured.
+fn faults(point: &points::Point<'_>) -> Vec<Fault> {
+    let effects = point.faults();
+    if effects.iter().any(|effect| effect.injected_count > 0 && !effect.is_measured) {
+        return Vec::new();
+    }
+    let fault = |effect: &points::FaultEffect<'_>| Fault {
+        name: crate::text::faults::name(effect.step),
+        at_ms: effect.step.at_ms,
+        trials: effect.injected_count,
+        trials_with_outage: effect.outages_ms.len(),
+        outage_ms: effect.outage_ms().or((effect.injected_count > 0).then_some(0.0)),
+        is_lower_bound: effect.is_unended,
+    };
+    effects.iter().map(fault).collect()
 }
 
 fn keys(notes: &[Note]) -> Vec<&'static str> {

@@ -5,6 +5,7 @@
 //! valid trials alone, in the order of their repeats.
 
 mod cost;
+mod faults;
 mod latency;
 mod load;
 mod point;
@@ -13,6 +14,7 @@ mod storage;
 mod tests;
 
 pub use cost::Cost;
+pub use faults::FaultEffect;
 pub use latency::PooledLatency;
 pub use load::{HarnessLimit, Operations, Peak};
 pub use point::Point;

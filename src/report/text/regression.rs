@@ -1,9 +1,10 @@
 //! The comparison of two runs' points, as tables for the terminal.
 
-use crate::analysis::costs::{Cost, Prices};
+use crate::analysis::costs::Prices;
 use crate::analysis::regression::{CompareVerdict, Compared, RunComparison};
 use crate::format::table::{TERMINAL_WIDTH, terminal_table};
 use crate::format::{listed, number_text, wrapped};
+use crate::points::Cost;
 use distkv_store::system::quoting::one_line;
 
 /// The width that the other columns leave to the name of a point.
@@ -90,11 +91,16 @@ impl RunComparison {
 fn row(point: &Compared) -> [String; 4] {
     let verdict = VERDICTS.iter().find(|(verdict, _)| *verdict == point.verdict);
     let (_, word) = verdict.expect("the list has every verdict");
-    let interval = match point.interval {
+    let interval = match point.interval() {
         Some([low, high]) => format!("{low:.3} to {high:.3}"),
         None => "too few trials".to_owned(),
     };
-    [(*word).to_owned(), format!("{:.3}", point.ratio), interval, name_cell(&point.short_name)]
+    [
+        (*word).to_owned(),
+        format!("{:.3}", point.ratio.value()),
+        interval,
+        name_cell(&point.short_name),
+    ]
 }
 
 fn name_cell(name: &str) -> String {
@@ -112,6 +118,7 @@ const VERDICTS: [(CompareVerdict, &str); 4] = [
 mod tests {
     use super::*;
     use crate::analysis::regression::Criterion;
+    use crate::points::PointTable;
     use crate::trials::Trial;
     use distkv_experiment::Parameters;
     use distkv_experiment::metric::Metric;
@@ -133,13 +140,14 @@ mod tests {
     fn only_changes_are_listed_unless_all_points_are_wanted() {
         let first = [run("X", &[1000; 4]), run("gone", &[1000; 4])].concat();
         let second = run("X", &[1500, 1000, 700]);
+        let [first, second, none] = [&first[..], &second, &[]].map(PointTable::new);
         let criterion =
             Criterion { metric: &Metric::Throughput, is_more_better: true, threshold: 0.05 };
-        let comparison = RunComparison::new([&first, &second, &[]], &BTreeMap::new(), criterion);
+        let comparison = RunComparison::new([&first, &second, &none], &BTreeMap::new(), criterion);
         insta::assert_snapshot!(comparison.table(false) + &comparison.tally());
         assert_eq!(comparison.table(true).lines().count(), 1 + 8);
 
-        let unchanged = RunComparison::new([&first, &first, &[]], &BTreeMap::new(), criterion);
+        let unchanged = RunComparison::new([&first, &first, &none], &BTreeMap::new(), criterion);
         assert_eq!(unchanged.table(false), "");
         assert_eq!(unchanged.tally(), "Points: 0 worse, 0 better, 8 equal.");
     }

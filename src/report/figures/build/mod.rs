@@ -25,8 +25,9 @@ use super::{Extras, Figure, FigureError, Mixed, Panel, PanelLabel, Split};
 use crate::names::{condition_text, given_text, shown_value};
 use crate::points::{Point, PointTable};
 use crate::trials::matches;
-use distkv_experiment::Experiment;
 use distkv_experiment::figure::{FigureKind, FigureSpec};
+use distkv_experiment::metric::Metric;
+use distkv_experiment::{Experiment, FaultStep};
 use serde_json::Value;
 
 pub use estimates::plotted_estimates;
@@ -82,7 +83,28 @@ fn build_family(
     if !experiment.has_figures {
         figures.extend(load_curve::build(experiment, spec, &selected)?);
     }
+    if experiment.is_sweep() {
+        for figure in &mut figures {
+            figure.extras.faults = common_faults(&selected, figure.metric());
+        }
+    }
     Ok(figures)
+}
+
+/// The faults that took place at all `points` while `metric` was measured.
+fn common_faults(points: &[&Point<'_>], metric: &Metric) -> Vec<FaultStep> {
+    let took_place = |point: &Point<'_>| -> Vec<FaultStep> {
+        let effects = point.faults().into_iter().filter(|effect| effect.injected_count > 0);
+        effects.map(|effect| effect.step.clone()).collect()
+    };
+    let measured = points.iter().filter(|point| {
+        !point.trials.is_empty() && !point.first_trial().is_measured_before_failures(metric)
+    });
+    let common = measured.map(|point| took_place(point)).reduce(|mut common, steps| {
+        common.retain(|step| steps.contains(step));
+        common
+    });
+    common.unwrap_or_default()
 }
 
 /// Adds the experiment's tolerance, and the published results that its file asks for.

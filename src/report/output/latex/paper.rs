@@ -15,6 +15,7 @@ use crate::render::tables::print_table;
 use crate::text::caption::{Caption, shared_setup};
 use distkv_experiment::atomic_file::{ResultError, remove_generated, write_generated};
 use distkv_experiment::figure::Width;
+use distkv_experiment::parallel;
 use std::path::{Path, PathBuf};
 
 /// The size of the text on a page in centimetres, unless the figures need more. Its width is just
@@ -61,7 +62,8 @@ pub fn write_figures<'a>(
     create_dir(&dir)?;
     let mut narrow_theme = theme.clone();
     narrow_theme.width_cm = Some(NARROW_WIDTH_CM);
-    for figure in figures {
+    let figures: Vec<&Figure> = figures.into_iter().collect();
+    parallel::try_map(figures, |figure| -> Result<(), FigureError> {
         let name = format!("{}.pdf", figure.id);
         let pdf = match drawn {
             Some(folder) if figure.style.bare => {
@@ -79,8 +81,8 @@ pub fn write_figures<'a>(
         let is_wide = theme.width_cm.is_none() && figure.style.width == Width::Text;
         // If the narrow sheet has no room for the figure, LaTeX reduces the wide one.
         let narrow = if is_wide { narrow_theme.draw_bare_pdf(figure).ok() } else { None };
-        write_narrow(&dir.join("narrow"), &name, narrow.as_deref())?;
-    }
+        Ok(write_narrow(&dir.join("narrow"), &name, narrow.as_deref())?)
+    })?;
     Ok(())
 }
 

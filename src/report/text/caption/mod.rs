@@ -76,6 +76,7 @@ impl Caption {
         let origin = figure.origin();
         let mut parts = vec![conditions(figure, &origin).join(", ")];
         parts.extend(sites::round_trips(figure));
+        parts.extend(super::faults::caption(&figure.extras.faults));
         let reading_index = parts.len();
         let break_even = break_even::reading(figure);
         let is_reading_needed = break_even.is_some() || figure.is_load_curve();
