@@ -2,8 +2,9 @@
 //!
 //! No thread outlives a call, so none is left beside the trials of a run.
 
+use std::cell::Cell;
 use std::num::NonZero;
-use std::sync::{Mutex, PoisonError};
+use std::sync::{LazyLock, Mutex, PoisonError};
 use std::thread;
 
 /// Applies `work` to each of the `items`, and returns the results in the order of the items.
@@ -14,13 +15,18 @@ pub fn map<T, R: Send>(
     items: impl IntoIterator<Item = T, IntoIter: Send>,
     work: impl Fn(T) -> R + Sync,
 ) -> Vec<R> {
+    if IS_WORKER.get() {
+        return items.into_iter().map(work).collect();
+    }
     let items = items.into_iter().fuse().enumerate();
-    let cores = thread::available_parallelism().map_or(1, NonZero::get);
-    let threads = cores.min(items.size_hint().1.unwrap_or(usize::MAX)).min(THREADS_MAX);
+    let threads = (*CORES).min(items.size_hint().1.unwrap_or(usize::MAX)).min(THREADS_MAX);
     let queue = Mutex::new(items);
     let next = || queue.lock().unwrap_or_else(PoisonError::into_inner).next();
     let drain = || -> Vec<(usize, R)> {
-        std::iter::from_fn(next).map(|(index, item)| (index, work(item))).collect()
+        IS_WORKER.set(threads > 1);
+        let done = std::iter::from_fn(next).map(|(index, item)| (index, work(item))).collect();
+        IS_WORKER.set(false);
+        done
     };
     let mut results = thread::scope(|scope| {
         // If the system refuses a thread, the others do its share.
@@ -44,6 +50,14 @@ pub fn try_map<T, R: Send, E: Send>(
     map(items, work).into_iter().collect()
 }
 
+thread_local! {
+    /// True while this thread shares the work of a call, so that a nested call starts no further ones.
+    static IS_WORKER: Cell<bool> = const { Cell::new(false) };
+}
+
+/// Asking the system reads several files.
+static CORES: LazyLock<usize> =
+    LazyLock::new(|| thread::available_parallelism().map_or(1, NonZero::get));
 /// Each thread may hold an image of some megabytes, and more threads gain little.
 const THREADS_MAX: usize = 16;
 

@@ -4,6 +4,7 @@
 use super::assignment::{Assignment, check_type};
 use super::point_error::PointError;
 use super::{Experiment, SpecError, Values, parameter_names};
+use crate::model::parallel;
 use crate::model::trial::faults::Fault;
 use crate::model::trial::{Parameters, STORE_NAMES, TrialKind, workload};
 use distkv_bench::{OfferedLoad, TraceFacts, Workload, WorkloadWarning};
@@ -72,18 +73,15 @@ impl Experiment {
     /// The distinct points. One that cannot be run is an error.
     pub(crate) fn points(&self) -> Result<Vec<Parameters>, SpecError> {
         let invalid = |reason: String| SpecError::Value { file: self.id.clone(), reason };
-        let mut seen = BTreeSet::new();
-        let mut points = Vec::new();
-        for table in self.combinations()? {
+        let keyed = parallel::try_map(self.combinations()?, |table| {
             let point = self.point(table).map_err(|error| invalid(error.to_string()))?;
-            if let Some(problem) = point.problem() {
-                return Err(invalid(problem));
+            match point.problem() {
+                Some(problem) => Err(invalid(problem)),
+                None => Ok((point.point_key(), point)),
             }
-            if seen.insert(point.point_key()) {
-                points.push(point);
-            }
-        }
-        Ok(points)
+        })?;
+        let mut seen = BTreeSet::new();
+        Ok(keyed.into_iter().filter_map(|(key, point)| seen.insert(key).then_some(point)).collect())
     }
 
     /// The combinations that give a point, with the workloads of their files.
