@@ -169,3 +169,14 @@ fn only_one_client_over_sizes_and_limited_bandwidths_gets_a_break_even_figure() 
     assert_eq!(metric(&[sizes, "rate_mbit=0,10", "clients=1"]), None);
     assert_eq!(metric(&[rates, "clients=1"]), None);
 }
+
+#[test]
+fn trials_outlast_their_faults_and_get_a_timeline() {
+    let faults = "faults=[{at_ms=2000,do='restart'},{at_ms=500,do='kill leader'}]";
+    let point = &points(&sweep(&[faults]))[0];
+    assert_eq!((point.duration_ms, point.interval_ms), (5000, 100));
+    let (experiment, notices) = planned(&sweep(&[faults, "duration=1s"]));
+    assert!(experiment.has_figure("sweep-timeline"));
+    assert!(notices.iter().any(|line| line.contains("2000 ms")), "{notices:?}");
+    assert!(!planned(&sweep(&[])).0.has_figure("sweep-timeline"));
+}

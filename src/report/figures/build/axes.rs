@@ -6,6 +6,7 @@ use distkv_core::config::NamedPolicy;
 use distkv_core::types::Code;
 use distkv_experiment::{BaselineBy, Experiment};
 use serde_json::Value;
+use std::collections::HashMap;
 
 /// The order of known names other than policies.
 const ORDER: [&str; 10] = [
@@ -109,9 +110,16 @@ pub fn split_by<'a>(
     key: &str,
     points: &[&'a Point<'a>],
 ) -> Vec<(Value, Vec<&'a Point<'a>>)> {
-    let with_value = |value: Value| {
-        let own = points.iter().copied().filter(|point| same(point.value(key), &value)).collect();
-        (value, own)
-    };
-    measured_values(experiment, key, points).into_iter().map(with_value).collect()
+    let values = measured_values(experiment, key, points).into_iter();
+    let mut groups: Vec<_> = values.map(|value| (value, Vec::new())).collect();
+    // Many points share a value, so its group is searched for once.
+    let mut places = HashMap::new();
+    for &point in points {
+        let own = point.value(key);
+        let search = || groups.iter().position(|(value, _)| same(own, value));
+        if let Some(place) = *places.entry(own).or_insert_with(search) {
+            groups[place].1.push(point);
+        }
+    }
+    groups
 }
