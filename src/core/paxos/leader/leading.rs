@@ -98,7 +98,7 @@ impl Paxos {
             leader.heartbeats.push(sequence, now, self.config.timing.lease());
         }
         self.health.followers.note_disk(now, from, reply.is_low);
-        self.spreading.replicator.note_confirmers(now, leader);
+        self.spreading.replicator.note_confirmers(now, leader, &self.health);
         self.handle_accepted(now, from, ballot, reply.applied, &[]);
     }
 

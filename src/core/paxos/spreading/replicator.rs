@@ -455,13 +455,19 @@ impl Replicator {
     }
 
     /// Notes who has answered the heartbeat that is being timed, if these are enough.
-    pub(in crate::paxos) fn note_confirmers(&mut self, now: Instant, leader: &Leader) {
+    pub(in crate::paxos) fn note_confirmers(
+        &mut self,
+        now: Instant,
+        leader: &Leader,
+        health: &Health,
+    ) {
         let Some(timed) = self.confirmers.timed() else { return };
         let own = leader.ballot.owner().0;
         let others = leader.voters().filter(|(node, peer)| *node != own && peer.confirmed >= timed);
         let others: NodeSet = others.map(|(node, _)| node).collect();
         if others.count() >= leader.confirmers_needed() {
-            self.confirmers.note_confirmed(now, others, leader.sequence);
+            let round_trip = health.links.longest_round_trip();
+            self.confirmers.note_confirmed(now, others, leader.sequence, round_trip);
         }
     }
 }

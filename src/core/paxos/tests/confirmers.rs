@@ -150,3 +150,17 @@ fn over_lossy_links_few_reads_wait_because_few_were_asked() {
         assert!((1..=10).contains(&waits), "{waits} reads waited at a loss of {loss}");
     }
 }
+
+#[test]
+fn reads_share_a_heartbeat_while_confirmations_wait_in_queues() {
+    let (mut cluster, leader) = elected(5);
+    read(&mut cluster, leader, Duration::from_millis(20));
+    let first = begin(&mut cluster, leader);
+    let later = [begin(&mut cluster, leader), begin(&mut cluster, leader)];
+    assert_eq!(later, [first + 1; 2]);
+    cluster.flights.clear();
+    wait(&mut cluster, leader, Duration::from_millis(4));
+    assert_eq!(asked(&cluster), NodeSet::EMPTY);
+    wait(&mut cluster, leader, Duration::from_millis(1));
+    assert_eq!(asked(&cluster).count(), 4);
+}
