@@ -4,7 +4,8 @@
 //! before the packet was sent until its own, divided by the length of this time. If sending these
 //! bytes took longer, that time is the divisor, so that acknowledgements which arrive together do
 //! not raise the rate. If little is sent, samples are far below what the path could carry, so the
-//! estimate is the highest one of the last seconds.
+//! estimate is the highest one of the last seconds. A long burst on an idle path shows what that path
+//! carries, so a few such bursts replace an older estimate sooner.
 //!
 //! Source: the delivery rate of BBR (draft-cheng-iccrg-delivery-rate-estimation), without its marks
 //! for application-limited samples, which a maximum does not need.
@@ -29,6 +30,10 @@ pub(super) struct DeliveryRate {
     highest: u64,
     highest_before: u64,
     span_began: Instant,
+    /// The value of `delivered_bytes` when the path was last idle.
+    delivered_when_idle: u64,
+    /// The number of long bursts that have ended since `span_began`.
+    burst_count: u32,
 }
 
 impl DeliveryRate {
@@ -36,6 +41,9 @@ impl DeliveryRate {
     pub fn on_sent(&mut self, now: Instant, is_idle: bool) -> Mark {
         if is_idle {
             (self.delivered_at, self.first_sent_at) = (now, now);
+            let burst_bytes = self.delivered_bytes - self.delivered_when_idle;
+            self.burst_count += u32::from(burst_bytes >= LONG_BURST_BYTES);
+            self.delivered_when_idle = self.delivered_bytes;
         }
         Mark {
             delivered_bytes: self.delivered_bytes,
@@ -55,10 +63,11 @@ impl DeliveryRate {
         let delivered = self.delivered_bytes - mark.delivered_bytes;
         let rate = delivered.saturating_mul(1_000_000_000) / nanos;
         let age = now.since(self.span_began);
-        if age >= SPAN {
+        if age >= SPAN || self.burst_count >= SPAN_BURSTS {
             // A span that ended long ago does not count.
             let before = if age < SPAN * 2 { self.highest } else { 0 };
             (self.highest_before, self.highest, self.span_began) = (before, 0, now);
+            self.burst_count = 0;
         }
         self.highest = self.highest.max(rate);
     }
@@ -72,6 +81,9 @@ impl DeliveryRate {
 
 /// A maximum counts for one to two spans.
 const SPAN: Duration = Duration::from_secs(5);
+/// A span also ends after so many long bursts.
+const SPAN_BURSTS: u32 = 2;
+const LONG_BURST_BYTES: u64 = 4000;
 
 #[cfg(test)]
 mod tests {
@@ -121,12 +133,26 @@ mod tests {
     }
 
     #[test]
+    fn a_few_long_bursts_show_that_the_path_has_become_slower() {
+        let mut delivery = DeliveryRate::default();
+        burst(&mut delivery, 0, 1, 1000);
+        let fast = delivery.bytes_per_s(at(1010)).unwrap();
+        for step in 1..=4 {
+            burst(&mut delivery, step * 200_000, 1, 100_000);
+            let rate = delivery.bytes_per_s(at(step * 200_000 + 100_010)).unwrap();
+            assert_eq!(rate == fast, step < 4, "after {step} bursts: {rate}");
+        }
+    }
+
+    #[test]
     fn the_highest_counts_until_it_is_old() {
         let mut delivery = DeliveryRate::default();
         burst(&mut delivery, 0, 1, 1000);
         let fast = delivery.bytes_per_s(at(1010)).unwrap();
         for step in 1..=40 {
-            burst(&mut delivery, step * 250_000, 1, 100_000);
+            let sent_at = at(step * 250_000);
+            let mark = delivery.on_sent(sent_at, true);
+            delivery.on_acked(at(step * 250_000 + 100_000), 1000, sent_at, mark);
             let rate = delivery.bytes_per_s(at(step * 250_000 + 100_010)).unwrap();
             assert_eq!(rate == fast, step < 40, "after {step} quarters of a second: {rate}");
         }
