@@ -18,7 +18,7 @@ const OMITTED: [&str; 23] = [
     "src/bench/output/layout.rs",
     "src/build_info.rs",
     "src/cli",
-    "src/experiment/model/bottleneck.rs",
+    "src/experiment/model/bottleneck",
     "src/experiment/model/metric",
     "src/experiment/model/parameters/words.rs",
     "src/experiment/model/remarks.rs",

@@ -2,7 +2,7 @@
 
 use super::*;
 use crate::Experiment;
-use crate::model::remarks::limit;
+use crate::model::bottleneck::Bottleneck;
 use crate::model::result::{PhaseResult, TrialResult};
 use crate::systems::simulated::SimulatedStore;
 use distkv_core::resources::{BYTES_BETWEEN_SITES, IN_FLIGHT_WAIT_NANOS};
@@ -12,7 +12,7 @@ const USUAL: &str = "target = 'sim'\nplacement = 'apart'\nrecords = 32\nvalue_by
 const SITES: &str = "sites = ['east-us', 'central-us', 'west-europe']";
 
 /// The result of a trial with these lines of an experiment file.
-fn result(policy: &str, lines: &str) -> TrialResult {
+pub(super) fn result(policy: &str, lines: &str) -> TrialResult {
     let mut experiment: Experiment = toml::from_str("id = 'X'").unwrap();
     for text in [USUAL, lines, &format!("policy = '{policy}'")] {
         experiment.fixed.extend(text.parse::<toml::Table>().unwrap());
@@ -82,7 +82,7 @@ fn storage_is_that_of_the_shards_that_stay_with_the_passing_peak_beside_it() {
 fn puts_at_far_entry_nodes_are_limited_by_the_round_trips() {
     for policy in ["replicate", "craft"] {
         let result = result(policy, &format!("{SITES}\nwrite_to = 'any'"));
-        assert_eq!(limit(&result), Some("limited by the round trips"), "{policy}");
+        assert_eq!(Bottleneck::of(&result), Some(Bottleneck::RoundTrips), "{policy}");
         let usual_ms = 1e3 * result.trial.config.usual_round_trip_seconds(1.0);
         let share = usual_ms / number(&result, "put_mean");
         assert!((0.8..1.2).contains(&share), "{policy}: {share}");

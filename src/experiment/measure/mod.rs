@@ -9,6 +9,8 @@ pub mod codec;
 pub(super) mod command;
 #[cfg(test)]
 mod distance_tests;
+#[cfg(test)]
+mod model_tests;
 pub mod failover;
 pub(super) mod faults;
 mod history;

@@ -1,8 +1,9 @@
 //! Parameters, results and their statistics. Nothing here starts a process or runs a trial.
 
-pub(super) mod bottleneck;
+pub mod bottleneck;
 pub(super) mod calibration;
 pub mod conditions;
+pub mod cost;
 pub(crate) mod curve;
 pub(super) mod error;
 pub mod facts;

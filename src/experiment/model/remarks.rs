@@ -1,10 +1,10 @@
 //! Remarks on valid trials: caveats that affect how their numbers should be read.
 
-pub use super::bottleneck::{LIMITED_BY, limit, limit_words};
 use super::bottleneck::{
-    bound_ops_per_s, has_full_generator, has_full_load_link, has_full_shared_cores, measured_links,
+    Bottleneck, bound_ops_per_s, has_full_generator, has_shared_cores, measured_links,
     rests_on_costs,
 };
+pub use super::bottleneck::{LIMITED_BY, limit_words};
 use super::conditions::{self, Distortion};
 use super::quantity;
 use super::result::{PhaseResult, TrialResult};
@@ -82,8 +82,8 @@ pub struct Assessment {
     pub remarks: Vec<&'static str>,
     /// See [`notes`].
     pub notes: Vec<&'static str>,
-    /// See [`limit`].
-    pub limit: Option<&'static str>,
+    /// What limited its throughput.
+    pub bottleneck: Option<Bottleneck>,
     /// See [`distortions`].
     pub distortions: Vec<Distortion>,
     /// See [`is_lower_bound`].
@@ -100,27 +100,25 @@ impl Assessment {
     /// Assesses `result`.
     pub fn new(result: &TrialResult) -> Self {
         let parameters = &result.trial.config;
-        let remarks = remarks(result);
-        let limit = limit(result);
+        let bottleneck = Bottleneck::of(result);
+        let remarks = remarks_with(result, bottleneck);
         let mut notes = remarks.clone();
         if parameters.updates_read_first() {
             notes.push(READING_UPDATES);
         }
-        if let Some(limit) = limit {
-            notes.push(limit);
-        }
+        notes.extend(bottleneck.map(Bottleneck::key));
         let is_drift_unknown = result.phase(Phase::Run).is_some_and(|run| run.steady.is_none());
         if is_drift_unknown && super::steady::is_tested(parameters) {
             notes.push(NOT_JUDGED);
         }
         Self {
             notes,
-            limit,
+            bottleneck,
             distortions: distortions(result),
             is_lower_bound: has_load_curve(result) && names_harness_limit(&remarks),
             is_overrun: names_overrun(&remarks),
             unlike_trace: unlike_trace(result).unwrap_or(0),
-            with_measured_links: measured_links(result, parameters).into_owned(),
+            with_measured_links: measured_links(result).into_owned(),
             remarks,
         }
     }
@@ -158,6 +156,10 @@ fn unlike_trace(result: &TrialResult) -> Option<u64> {
 
 /// Returns all remarks on a trial's run.
 pub fn remarks(result: &TrialResult) -> Vec<&'static str> {
+    remarks_with(result, Bottleneck::of(result))
+}
+
+fn remarks_with(result: &TrialResult, bottleneck: Option<Bottleneck>) -> Vec<&'static str> {
     let parameters = &result.trial.config;
     let Some(run) = result.phase(Phase::Run) else { return Vec::new() };
     let has = |name: &str| run.numbers.get(name).is_some_and(|count| *count > 0.0);
@@ -170,20 +172,22 @@ pub fn remarks(result: &TrialResult) -> Vec<&'static str> {
     let is_at_limit = parameters.clients_max > parameters.clients
         && 2.0 * found > f64::from(parameters.clients_max);
     let stolen = run.numbers.get(quantity::STOLEN_SHARE).copied().unwrap_or(0.0);
-    // The measured rate of a host's link is too rough for this check.
-    let is_exact = result.provenance.hosts.is_empty() || parameters.link_model().is_some();
+    // The measured rate of a host's link is too rough for this check, and so is a mean scan length.
+    let is_exact = (result.provenance.hosts.is_empty() || parameters.link_model().is_some())
+        && !parameters.has_scans();
     let is_beyond = is_exact
         && bound_ops_per_s(result)
             .is_some_and(|most| run.throughput_ops_per_s > BOUND_TOLERANCE * most);
     let surplus_left =
         result.phase(Phase::Load).and_then(|load| load.numbers.get(quantity::SURPLUS_LEFT_COUNT));
     let is_peak = parameters.peak && parameters.clients_max == 0 && found > 0.0;
-    let is_of_generator = is_peak && has_full_generator(result, parameters);
+    let is_of_cpu = is_peak && bottleneck == Some(Bottleneck::Cpu);
+    let is_of_generator = is_of_cpu && has_full_generator(result);
     let lacks_records = has(quantity::RECORDS_CUT_COUNT);
     let candidates = [
         (is_beyond && !parameters.has_unequal_nodes(), BEYOND_BOUND),
         (is_beyond && parameters.has_unequal_nodes(), LAGGING_NODE),
-        (rests_on_costs(result, parameters), NO_PREDICTION),
+        (rests_on_costs(result, bottleneck), NO_PREDICTION),
         (unlike_trace(result).is_some_and(|count| count > 0), UNLIKE_TRACE),
         (has(quantity::UNPLANNED_ELECTIONS), ELECTION),
         (has(quantity::FAULTS_NOT_DONE), NOT_DONE),
@@ -193,9 +197,9 @@ pub fn remarks(result: &TrialResult) -> Vec<&'static str> {
         (parameters.has_slow_disks(), SLOW_DISKS),
         (is_at_limit || has(quantity::SEARCH_CUT_COUNT) && !lacks_records, MOST_CLIENTS),
         (lacks_records, PEAK_OF_RECORDS),
-        (is_peak && has_full_load_link(result, parameters), PEAK_OF_LOAD_LINK),
+        (is_peak && bottleneck == Some(Bottleneck::LoadHostLink), PEAK_OF_LOAD_LINK),
         (is_of_generator, PEAK_OF_GENERATOR),
-        (is_peak && !is_of_generator && has_full_shared_cores(result, parameters), PEAK_OF_CORES),
+        (is_of_cpu && !is_of_generator && has_shared_cores(result), PEAK_OF_CORES),
         (surplus_left.is_some_and(|count| *count > 0.0), SURPLUS_LEFT),
         (is_generator_busy(result, run), BUSY_GENERATOR),
         (run.numbers.get(quantity::LATE_SHARE).is_some_and(|share| *share > 0.5), LATE_GENERATOR),

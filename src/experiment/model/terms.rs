@@ -60,7 +60,7 @@ const OPERATIONS: [(&str, &str); 7] = [
 ];
 
 /// The remarks whose keys are no standard terms.
-const NOTES: [(&str, &str); 33] = [
+const NOTES: [(&str, &str); 34] = [
     (remarks::NOT_DONE, "fault not injected"),
     (remarks::BEHIND, "overloaded"),
     (remarks::MOST_CLIENTS, "peak at the highest client count"),
@@ -84,6 +84,7 @@ const NOTES: [(&str, &str); 33] = [
     ("limited by the cores", "CPU-bound"),
     ("limited by the links and the cores", "network- and CPU-bound"),
     ("limited by the disk", "disk-bound"),
+    ("limited by the cores and the disk", "CPU- and disk-bound"),
     ("limited by the links", "network-bound"),
     ("limited by the shared link", "network-bound at the shared link"),
     ("limited by the leader's link", "network-bound at the leader"),

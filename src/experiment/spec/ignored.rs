@@ -4,6 +4,7 @@
 
 use super::Experiment;
 use super::points::Combination;
+use crate::model::cost::CostModel;
 use crate::model::parameters::{Parameter, Parameters};
 use crate::model::trial::{Shaper, TrialKind, TrialTarget, has_values};
 use std::collections::{BTreeMap, BTreeSet};
@@ -79,7 +80,8 @@ fn idle(id: &str, key: &str, combinations: &[Combination]) -> Vec<String> {
             && let Some(value) = table.get(key).and_then(Value::as_str)
             && defaults.get(key).is_some_and(|default| default != value)
         {
-            reasons_by_value.entry(value).or_default().insert(point.idleness(key));
+            let reason = CostModel::new(point).and_then(|model| model.idleness(key));
+            reasons_by_value.entry(value).or_default().insert(reason);
         }
     }
     let mut lines = Vec::new();

@@ -6,6 +6,7 @@
 use crate::trials::Trial;
 use distkv_core::config::NamedPolicy;
 use distkv_core::types::Code;
+use distkv_experiment::cost::CostModel;
 use distkv_experiment::figure::{Adjusted, BoundKind};
 use distkv_experiment::metric::Metric;
 use distkv_experiment::quantity::Unit;
@@ -245,6 +246,7 @@ fn is_coded(parameters: &Parameters) -> bool {
 
 fn bound_value(kind: BoundKind, metric: &Metric, parameters: &Parameters) -> Option<f64> {
     let code = parameters.parsed_code().ok()?;
+    let model = || CostModel::new(parameters);
     match kind {
         BoundKind::NOverK => {
             // Only a family's own policy is known to store the cluster's code.
@@ -257,18 +259,20 @@ fn bound_value(kind: BoundKind, metric: &Metric, parameters: &Parameters) -> Opt
             }
             Some(f64::from(code.n()) / f64::from(code.k()))
         }
-        BoundKind::WireShards if *metric == Metric::WireLeader => parameters.least_leader_bytes(),
-        BoundKind::WireShards => parameters.least_spread_bytes(),
+        BoundKind::WireShards if *metric == Metric::WireLeader => {
+            Some(model()?.least_leader_bytes())
+        }
+        BoundKind::WireShards => Some(model()?.least_spread_bytes()),
         BoundKind::Link if metric.unit_kind() == Unit::Milliseconds => {
             let is_get = metric.latency().is_some_and(|(operation, _)| operation == quantity::GET);
-            parameters.least_latency_ms(!is_get && parameters.read_share < 1.0)
+            model()?.least_latency_ms(!is_get && parameters.read_share < 1.0)
         }
-        BoundKind::Link => parameters.link_ops_per_s(),
+        BoundKind::Link => model()?.link_ops_per_s(),
         BoundKind::LinkFullCopies => {
             let mut replicated = parameters.clone();
             "replicate".clone_into(&mut replicated.policy);
             replicated.normalise();
-            replicated.link_ops_per_s()
+            CostModel::new(&replicated)?.link_ops_per_s()
         }
         BoundKind::RoundTripAndSync => None,
     }

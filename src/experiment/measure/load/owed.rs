@@ -5,6 +5,7 @@
 
 use super::PlainTrial;
 use crate::measure::phase::writes_of;
+use crate::model::cost::CostModel;
 use crate::model::error::TrialError;
 use crate::model::quantity;
 use crate::model::result::{Leadership, NodeResources};
@@ -31,8 +32,9 @@ impl PlainTrial<'_> {
     pub(super) fn note_owed(&mut self, run: &mut Measurement) {
         let in_time = std::mem::take(&mut self.received_bytes) as f64;
         let written = writes_of(run) as f64 * self.trial.value_bytes as f64;
-        let least = written * self.trial.least_follower_bytes().unwrap_or(0.0);
-        // Heartbeats arrive later too, so no more is due than arithmetic asks for.
+        let model = CostModel::new(&self.trial);
+        let least = written * model.map_or(0.0, |model| model.least_follower_bytes());
+        // Heartbeats arrive later too, so no more is due than the model asks for.
         let due = least.min(received(&run.processes) as f64);
         if in_time > 0.0 && due > 0.0 && run.leader_at_start == Leadership::among(&run.processes) {
             run.numbers.insert(quantity::OWED_SHARE.to_owned(), (1.0 - in_time / due).max(0.0));

@@ -42,7 +42,7 @@ impl PlainTrial<'_> {
         }
         let is_unlimited = !self.tested.has_virtual_time()
             && self.trial.can_lift_rate()
-            && self.trial.request_seconds(count as f64, 0.0) > SLOW_LOAD_SECONDS;
+            && self.trial.put_link_seconds(count as f64) > SLOW_LOAD_SECONDS;
         if is_unlimited {
             self.tested.replace_links(0.0)?;
         }

@@ -268,6 +268,10 @@ metrics! {
     /// The utilisation of the busiest bandwidth-limited link.
     "link_use_share" as LINK_USE_SHARE, number(has_load).derived(bottleneck::link_share)
         .column(10, "link_use_share", 1.0).term("link utilisation");
+    /// The bytes on the busiest link in its busier direction, including headers, per operation and
+    /// per byte of a value.
+    "link_per_user_byte" as LINK_PER_USER_BYTE, number(has_load).unit(Unit::PerByte)
+        .derived(bottleneck::link_bytes_per_byte).term("traffic on the busiest link per byte");
     /// The fraction of the data written in the run that had not yet reached the followers when the
     /// run ended.
     "owed_share" as OWED_SHARE, number(has_load).column(11, "owed_share", 1.0)

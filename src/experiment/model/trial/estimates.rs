@@ -85,7 +85,7 @@ impl Parameters {
     fn writing_time(&self) -> Duration {
         let records = self.records as f64;
         let rate_mbit = if self.loads_unlimited() { 0.0 } else { self.rate_mbit };
-        let links = Self { rate_mbit, ..self.clone() }.least_request_seconds(records, 0.0);
+        let links = Self { rate_mbit, ..self.clone() }.least_put_seconds(records);
         let seconds = links.max(records * self.disk_seconds()) + records / SMALL_PUTS_PER_S;
         Duration::from_secs_f64(seconds.min(ROUND_SECONDS_MAX))
     }

@@ -39,7 +39,7 @@ impl Parameters {
     /// True if the records are loaded before the links get their rate, because that saves time.
     pub(crate) fn loads_unlimited(&self) -> bool {
         let puts = self.records + self.preconditioning_puts();
-        self.can_lift_rate() && self.request_seconds(puts as f64, 0.0) > 0.25
+        self.can_lift_rate() && self.put_link_seconds(puts as f64) > 0.25
     }
 
     /// True if the rate of the links can be lifted for a load.

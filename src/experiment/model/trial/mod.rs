@@ -3,7 +3,6 @@
 //! This module starts no processes. A trial's id is the hash of its canonical JSON, so an
 //! interrupted run can resume, and a trial whose parameters have changed is run again.
 
-mod arithmetic;
 pub(crate) mod cluster;
 pub(crate) mod compared;
 pub(crate) mod estimates;
@@ -14,7 +13,7 @@ pub(crate) mod kinds;
 pub(super) mod labelled;
 mod links;
 pub(crate) mod peak;
-mod sites;
+pub(super) mod sites;
 pub(crate) mod store;
 pub(crate) mod trace;
 pub(super) mod unequal;
@@ -105,11 +104,6 @@ impl Parameters {
         if family == Ok(Policy::Replicate) && self.kind != TrialKind::Codec {
             (self.code, self.leader_copy) = (format!("1+{}", self.nodes.saturating_sub(1)), false);
         }
-    }
-
-    /// True if the trial's policy is one that this program has added to the built-in ones.
-    pub(crate) fn has_registered_policy(&self) -> bool {
-        self.policy.parse().is_ok_and(NamedPolicy::is_registered)
     }
 
     /// Names a value that is none of the names which its parameter takes, and the nearest of these.

@@ -121,6 +121,12 @@ impl Parameters {
         Self { records, ..self.clone() }
     }
 
+    /// The trial at the last step that its load curve may have, or as it is if it has no peak.
+    pub fn at_most_clients(&self) -> Self {
+        let clients = if self.has_peak() { self.curve_clients_max() } else { self.clients };
+        Self { clients, ..self.grown_to(GROWN_BYTES_MAX) }
+    }
+
     /// The sessions that the trial needs, for its run and for its load curve.
     pub(crate) fn opened_sessions(&self) -> usize {
         if self.has_peak() { self.curve_clients_max() as usize } else { self.sessions() }

@@ -5,7 +5,7 @@ use crate::model::sites::{RoundTrips, SiteLayout, site_list};
 use distkv_store::system::distance::too_far;
 
 /// The round trips that a trial adds to those of `delay_ms` and `client_delay_ms`, in milliseconds.
-pub(super) struct Distances<'a> {
+pub(in crate::model) struct Distances<'a> {
     trial: &'a Parameters,
     layout: Option<SiteLayout>,
 }
@@ -83,7 +83,7 @@ impl Parameters {
     }
 
     /// None if all links of the trial have the same delay.
-    pub(super) fn distances(&self) -> Option<Distances<'_>> {
+    pub(in crate::model) fn distances(&self) -> Option<Distances<'_>> {
         let layout = self.site_layout();
         (layout.is_some() || !self.node_delays_ms.is_empty())
             .then_some(Distances { trial: self, layout })
@@ -105,12 +105,8 @@ impl Distances<'_> {
 
     /// The time until the nearest `count` other nodes have answered `node`.
     pub fn to_nearest(&self, node: u8, count: usize) -> f64 {
-        // A fault may bring the absent nodes back.
-        let absent =
-            if self.trial.faults.is_empty() { self.trial.absent_nodes() } else { Vec::new() };
-        let running =
-            (0..self.trial.nodes).filter(|other| *other == node || !absent.contains(other));
-        let mut all = Vec::from_iter(running.map(|other| self.between(node, other)));
+        let running = self.trial.running_nodes();
+        let mut all: Vec<f64> = running.map(|other| self.between(node, other)).collect();
         all.sort_by(f64::total_cmp);
         all.get(count).copied().unwrap_or(0.0)
     }

@@ -105,9 +105,15 @@ impl Parameters {
 
     /// The nodes that are away in the run: those whose ids follow the leader's.
     pub fn absent_nodes(&self) -> Vec<u8> {
-        let count = if self.failed_nodes_return { 0 } else { self.failed_nodes };
         let ring = (0..self.nodes).cycle().skip(usize::from(self.leader()) + 1);
-        ring.take(count.into()).collect()
+        ring.take(self.absent_count().into()).collect()
+    }
+
+    /// The nodes that are up in the run. A fault may bring the absent ones back.
+    pub(crate) fn running_nodes(&self) -> impl Iterator<Item = u8> + use<> {
+        let is_any_absent = self.absent_count() > 0 && self.faults.is_empty();
+        let absent = if is_any_absent { self.absent_nodes() } else { Vec::new() };
+        (0..self.nodes).filter(move |node| !absent.contains(node))
     }
 }
 

@@ -5,6 +5,7 @@ use crate::figures::published::thesis::{self, CODED, LARGE_BYTES, Latencies, REP
 use crate::figures::published::{Publication, PublishedSystem};
 use crate::figures::{Figure, Panel, Plot};
 use crate::points::Point;
+use distkv_experiment::cost::CostModel;
 use distkv_experiment::metric::{Metric, Statistic};
 use distkv_experiment::quantity::{GET, PUT};
 use std::ops::RangeInclusive;
@@ -124,7 +125,7 @@ impl Sample {
         let replicated = point_of(REPLICATED, points)?;
         let is_write = metric.latency()?.0 == PUT;
         let bound = |point: &Point<'_>| {
-            point.first_trial().with_measured_links().least_latency_ms(is_write)
+            CostModel::new(point.first_trial().with_measured_links())?.least_latency_ms(is_write)
         };
         Some(Self {
             rate_mbit,

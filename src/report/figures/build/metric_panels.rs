@@ -106,7 +106,7 @@ impl<'s, 'a> Part<'s, 'a> {
 fn add_spread_bound(panel: &mut Panel, code: Code, selected: &[&Point<'_>]) {
     let clusters = selected.iter().map(|point| point.parameters());
     let Some(largest) = clusters.max_by_key(|cluster| cluster.nodes) else { return };
-    let Some(y) = largest.spread_puts_per_s(code) else { return };
+    let Some(y) = distkv_experiment::cost::spread_puts_per_s(largest, code) else { return };
     let Plot::Points(points) = &mut panel.plot else { return };
     let first_series = panel.rows.iter().take_while(|row| row.series == panel.rows[0].series);
     let line = first_series.map(|row| BoundPoint { position: row.position, x: row.x, y });
