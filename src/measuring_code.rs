@@ -11,7 +11,7 @@ use std::path::Path;
 use xxhash_rust::xxh3::xxh3_64;
 
 /// Files and directories that are built in, but have no effect on a trial with given parameters.
-const OMITTED: [&str; 23] = [
+const OMITTED: [&str; 24] = [
     "Cargo.lock",
     "experiments",
     "scripts",
@@ -20,6 +20,7 @@ const OMITTED: [&str; 23] = [
     "src/cli",
     "src/experiment/model/bottleneck",
     "src/experiment/model/metric",
+    "src/experiment/model/naming.rs",
     "src/experiment/model/parameters/words.rs",
     "src/experiment/model/remarks.rs",
     "src/experiment/model/spelling.rs",

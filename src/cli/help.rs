@@ -6,7 +6,17 @@ use std::fmt::Write as _;
 const GROUPS: [(&str, &[&str]); 4] = [
     (
         "Measure",
-        &["sweep", "reproduce", "plot", "compare", "claims", "bench", "failover", "calibrate"],
+        &[
+            "sweep",
+            "reproduce",
+            "plot",
+            "explain",
+            "compare",
+            "claims",
+            "bench",
+            "failover",
+            "calibrate",
+        ],
     ),
     ("Run the store", &["cluster", "kv", "status", "node", "proxy", "keys"]),
     ("Maintain it", &["admin", "export", "import", "salvage"]),

@@ -19,6 +19,7 @@ mod check;
 mod claims;
 mod cluster;
 mod compare;
+mod explain;
 mod failover;
 mod help;
 mod keys;
@@ -71,6 +72,7 @@ enum Command {
     Calibrate(calibrate::CalibrateArgs),
     Claims(claims::ClaimsArgs),
     Compare(compare::CompareArgs),
+    Explain(explain::ExplainArgs),
     Check(check::CheckArgs),
     Admin(admin::AdminArgs),
     Export(carry::ExportArgs),
@@ -112,6 +114,7 @@ impl Command {
             | Self::Status(_)
             | Self::Claims(_)
             | Self::Compare(_)
+            | Self::Explain(_)
             | Self::Check(_)
             | Self::Admin(_)
             | Self::Plot(_) => false,
@@ -167,6 +170,7 @@ fn run(command: Command) -> Result<(), CliError> {
         Command::Failover(args) => failover::run(&args, &cancel_on_signal()?)?,
         Command::Claims(args) => claims::run(&args)?,
         Command::Compare(args) => compare::run(&args)?,
+        Command::Explain(args) => explain::run(&args)?,
         Command::Calibrate(args) => {
             let (cancel, mut launcher) = (cancel_on_signal()?, launcher(args.hosts.as_deref())?);
             calibrate::run(&args, &mut *launcher, &cancel)?;

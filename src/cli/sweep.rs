@@ -7,7 +7,9 @@ use super::{CliError, quantity};
 use distkv_bench::CancelFlag;
 use distkv_core::coding::NamedBackend;
 use distkv_experiment::effort::Efforts;
-use distkv_experiment::{DiskFailures, Plan, Request, Reuse, Sweep, TrialLauncher, sets_repeats};
+use distkv_experiment::{
+    DiskFailures, Parameters, Plan, Request, Reuse, Sweep, TrialLauncher, sets_repeats,
+};
 use distkv_report::folder::{Definitions, RunFolder};
 use std::collections::{BTreeMap, BTreeSet};
 use std::path::{Path, PathBuf};
@@ -129,7 +131,7 @@ pub struct SweepArgs {
     /// If another run is measuring on this machine, wait for it instead of failing
     #[arg(long)]
     wait: bool,
-    /// Print the experiment file and the expected time, and run nothing
+    /// Print the experiment file, the expected time and the predicted results, and run nothing
     #[arg(long)]
     dry_run: bool,
 }
@@ -249,6 +251,7 @@ pub fn run(
             .map_err(CliError::new)?;
     }
     if args.dry_run {
+        print_forecast(&plan);
         return Ok(());
     }
     let drafted_points = all_points(&drafted);
@@ -268,6 +271,15 @@ pub fn run(
     }
     println!("experiment: {}", plan.request.experiments.display());
     Ok(())
+}
+
+/// Prints what the cost model expects of each point.
+fn print_forecast(plan: &Plan) {
+    let first_repeat = plan.trials.iter().filter(|trial| trial.repeat == 0);
+    let points: Vec<&Parameters> = first_repeat.map(|trial| &trial.config).collect();
+    // The cores of other hosts are unknown before the run.
+    let cores = std::thread::available_parallelism().ok().filter(|_| plan.request.hosts.is_none());
+    print!("{}", distkv_report::forecast(&points, cores.map(usize::from)));
 }
 
 /// A list of factors such as `1x,2.5x` as plain numbers.

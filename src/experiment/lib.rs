@@ -40,7 +40,8 @@ pub use model::trial::{
     BaselineBy, DISTKV, STORE_NAMES, Shaper, StoreKind, Trial, TrialKind, TrialTarget, has_values,
 };
 pub use model::{
-    bottleneck, conditions, cost, facts, metric, parallel, quantity, remarks, sample, sites, stats, terms,
+    bottleneck, conditions, cost, facts, metric, naming, parallel, quantity, remarks, sample,
+    sites, stats, terms,
 };
 pub use results::{atomic_file, effort, trials_csv};
 pub use run::budget::{Guide, Wish};

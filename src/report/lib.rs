@@ -42,4 +42,5 @@ pub use analysis::regression::{CompareVerdict, Criterion, RunComparison};
 pub use analysis::reproduction::{Agreement, Reproduction};
 pub use format::number_text;
 pub use format::table::terminal_table;
+pub use text::explanation::forecast;
 pub use text::reproduction::reproduction_table;

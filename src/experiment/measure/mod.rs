@@ -9,12 +9,12 @@ pub mod codec;
 pub(super) mod command;
 #[cfg(test)]
 mod distance_tests;
-#[cfg(test)]
-mod model_tests;
 pub mod failover;
 pub(super) mod faults;
 mod history;
 pub(super) mod load;
+#[cfg(test)]
+mod model_tests;
 mod outages;
 pub(super) mod phase;
 pub(super) mod repair;

@@ -9,6 +9,7 @@ pub(super) mod error;
 pub mod facts;
 pub(crate) mod median;
 pub mod metric;
+pub mod naming;
 pub mod parallel;
 pub(super) mod parameters;
 pub mod quantity;

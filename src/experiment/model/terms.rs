@@ -60,7 +60,7 @@ const OPERATIONS: [(&str, &str); 7] = [
 ];
 
 /// The remarks whose keys are no standard terms.
-const NOTES: [(&str, &str); 34] = [
+const NOTES: [(&str, &str); 33] = [
     (remarks::NOT_DONE, "fault not injected"),
     (remarks::BEHIND, "overloaded"),
     (remarks::MOST_CLIENTS, "peak at the highest client count"),
@@ -73,7 +73,6 @@ const NOTES: [(&str, &str); 34] = [
     (remarks::STOLEN, "CPU steal above 5 %"),
     (remarks::BEYOND_BOUND, "above the bandwidth bound"),
     (remarks::NO_PREDICTION, "outside the model's range"),
-    (remarks::NOT_JUDGED, "too short to detect drift"),
     ("other programs took over 10 % of CPU time", "other processes above 10 % of CPU time"),
     ("a slow node fell behind", "lagging follower"),
     ("simulated tail, which is no prediction", "simulated tail, outside the model's range"),

@@ -1,28 +1,25 @@
 //! Names the points of a run for its progress: the system, and the parameters that its experiment
 //! varies.
 
-use crate::model::parameters::{Parameter, Parameters};
-use crate::model::terms::system_name;
-use crate::model::trial::Trial;
+use crate::model::naming::{PointName, name_points};
+use crate::model::trial::{Parameters, Trial};
 use std::collections::{BTreeMap, BTreeSet};
 
 /// The names of all planned points, by experiment and [`Trial::point_key`].
 pub(super) struct PointNames(BTreeMap<String, BTreeMap<String, PointName>>);
 
-#[derive(Clone, Debug, PartialEq, Eq)]
-struct PointName {
-    system: String,
-    conditions: Vec<String>,
-}
-
 impl PointNames {
     pub(super) fn new(trials: &[Trial]) -> Self {
-        let mut points = BTreeMap::<String, BTreeMap<String, Parameters>>::new();
+        let mut points = BTreeMap::<String, BTreeMap<String, &Parameters>>::new();
         for trial in trials {
             let own = points.entry(trial.experiment.clone()).or_default();
-            own.entry(trial.point_key()).or_insert_with(|| trial.config.clone());
+            own.entry(trial.point_key()).or_insert(&trial.config);
         }
-        Self(points.into_iter().map(|(id, points)| (id, name_points(&points))).collect())
+        let named = |(id, points): (String, BTreeMap<String, &Parameters>)| {
+            let names = name_points(&points.values().copied().collect::<Vec<_>>());
+            (id, points.into_keys().zip(names).collect())
+        };
+        Self(points.into_iter().map(named).collect())
     }
 
     /// The name of `trials`, which belong to one experiment and are measured together: their
@@ -42,90 +39,12 @@ impl PointNames {
         };
         for condition in &first.conditions {
             if names.iter().all(|name| name.conditions.contains(condition)) {
-                text = format!("{text}, {condition}");
+                text = format!("{text}, {}", condition.text);
             }
         }
         if self.0.len() > 1 { format!("{experiment}: {text}") } else { text }
     }
 }
-
-/// Names the `points` of one experiment. A label appears only where nothing else tells points
-/// apart, because it mostly repeats the parameters in other words.
-fn name_points(points: &BTreeMap<String, Parameters>) -> BTreeMap<String, PointName> {
-    let varied = varied_parameters(points);
-    let names: Vec<PointName> = points.values().map(|point| name_point(point, &varied)).collect();
-    let mut named = BTreeMap::new();
-    for ((key, point), name) in points.iter().zip(&names) {
-        let is_ambiguous = points
-            .values()
-            .zip(&names)
-            .any(|(other, other_name)| other.label != point.label && other_name == name);
-        let mut name = name.clone();
-        if is_ambiguous && !point.label.is_empty() {
-            name.conditions.insert(0, point.label.clone());
-        }
-        named.insert(key.clone(), name);
-    }
-    named
-}
-
-/// The parameters that have different values at the points to which they apply.
-fn varied_parameters(points: &BTreeMap<String, Parameters>) -> BTreeSet<String> {
-    let mut firsts = BTreeMap::new();
-    let mut varied = BTreeSet::new();
-    for point in points.values() {
-        for (key, value) in point.by_name() {
-            if is_shown(&key, point) && *firsts.entry(key.clone()).or_insert(value.clone()) != value
-            {
-                varied.insert(key);
-            }
-        }
-    }
-    varied
-}
-
-fn name_point(point: &Parameters, varied: &BTreeSet<String>) -> PointName {
-    let mut conditions = Vec::new();
-    for (key, value) in point.by_name() {
-        if varied.contains(&key) && is_shown(&key, point) && value != "" {
-            conditions.push(Parameter::named(&key).term(&value));
-        }
-    }
-    conditions.retain(|condition| !condition.is_empty());
-    PointName { system: system_name(point), conditions }
-}
-
-/// True if the parameter `key` adds something to the name of the system at `point`.
-fn is_shown(key: &str, point: &Parameters) -> bool {
-    let is_informative = match key {
-        // The names of the other systems imply these two.
-        "code" => point.measures_command(),
-        "nodes" => point.measures_command() || point.external_store().is_some(),
-        // A workload has its own sizes.
-        "value_bytes" => point.workload.is_empty() || point.resize_records,
-        _ => !UNNAMED.contains(&key),
-    };
-    is_informative && Parameter::named(key).applies_to(point)
-}
-
-/// Parameters that the system's name implies, that only tune a trial, or that are too long.
-const UNNAMED: [&str; 15] = [
-    "label",
-    "needs",
-    "round_trips",
-    "policy",
-    "store",
-    "kind",
-    "seed",
-    "costs",
-    "faults",
-    "command",
-    "records",
-    "warmup_ms",
-    "duration_ms",
-    "datagram_bytes",
-    "links",
-];
 
 #[cfg(test)]
 mod tests {

@@ -8,6 +8,7 @@ mod comparison;
 mod definitions;
 mod draw;
 mod error;
+mod explain;
 mod live;
 mod older_runs;
 mod read;
@@ -22,6 +23,7 @@ pub use comparison::{compare_points, compare_predictions, compare_verdicts};
 pub use definitions::Definitions;
 pub use draw::{Drawn, Wanted};
 pub use error::FolderError;
+pub use explain::ExplainError;
 pub use live::LiveReport;
 
 use crate::trials::Trial;

@@ -6,9 +6,12 @@
 use crate::model::Report;
 use crate::names::metric_column;
 use crate::points::{self, PooledLatency};
+use crate::text::quality;
 use crate::trials::{Note, ParameterValues};
 use distkv_experiment::Experiment;
 use distkv_experiment::atomic_file::{ResultError, write_generated};
+use distkv_experiment::bottleneck::{Bottleneck, BusiestLinks, limit_words};
+use distkv_experiment::cost::NodeTraffic;
 use distkv_experiment::metric::Metric;
 use distkv_experiment::panel::Content;
 use distkv_experiment::quantity::{ALL_KINDS, OPERATION_KINDS};
@@ -29,6 +32,8 @@ struct Point<'a> {
     invalid_trials: usize,
     notes: Vec<&'static str>,
     throughput_ops_per_s: Option<Number>,
+    #[serde(flatten)]
+    explanation: Explanation,
     operations: Option<Operations>,
     peak: Option<Peak>,
     load_curve: Vec<Step>,
@@ -56,8 +61,35 @@ struct Peak {
     ops_per_s: Number,
     clients: Option<f64>,
     is_lower_bound: bool,
+    #[serde(flatten)]
+    explanation: Explanation,
     operations: Option<Operations>,
     notes: Vec<&'static str>,
+}
+
+/// Why a throughput is what it is.
+#[derive(Serialize)]
+struct Explanation {
+    bottleneck: Option<Limit>,
+    prediction: Option<Predicted>,
+    bound_share: Option<f64>,
+}
+
+#[derive(Serialize)]
+struct Limit {
+    resource: Option<&'static str>,
+    direction: Option<String>,
+}
+
+#[derive(Serialize)]
+struct Predicted {
+    bound_ops_per_s: Option<f64>,
+    ops_per_s: Option<f64>,
+    bottleneck: Option<Limit>,
+    quorum: usize,
+    write_ms: Option<f64>,
+    read_ms: Option<f64>,
+    links: Vec<NodeTraffic>,
 }
 
 #[derive(Serialize)]
@@ -116,15 +148,19 @@ pub fn write(out: &Path, report: &Report<'_>) -> Result<PathBuf, ResultError> {
         results.points.iter().map(|point| Point::new(results.experiment, point))
     });
     let path = out.join("results.json");
-    write_generated(&path, text(points).as_bytes())?;
+    write_generated(&path, text(points, quality::drift(&report.quality).as_slice()).as_bytes())?;
     Ok(path)
 }
 
 /// The text of the file, with one point on each line.
-fn text<'a>(points: impl Iterator<Item = Point<'a>>) -> String {
+fn text<'a>(points: impl Iterator<Item = Point<'a>>, notes: &[String]) -> String {
     let line = |point| serde_json::to_string(&point).expect("all keys are strings");
     let lines: Vec<String> = points.map(line).collect();
-    format!("{{\"format\": {FORMAT}, \"points\": [\n{}\n]}}\n", lines.join(",\n"))
+    let notes = serde_json::json!(notes);
+    format!(
+        "{{\"format\": {FORMAT}, \"notes\": {notes}, \"points\": [\n{}\n]}}\n",
+        lines.join(",\n")
+    )
 }
 
 impl<'a> Point<'a> {
@@ -147,8 +183,9 @@ impl<'a> Point<'a> {
             invalid_trials: point.invalid.len(),
             notes,
             throughput_ops_per_s: point.throughput().map(Number::from),
+            explanation: Explanation::new(point),
             operations: points::Operations::from_trials(&point.trials).map(Operations::from),
-            peak: point.peak().map(Peak::from),
+            peak: Peak::new(point),
             load_curve: point.load_curve().iter().filter_map(Step::new).collect(),
             storage_overhead: storage.overhead.map(Number::from),
             storage_overhead_passing: storage.transient_overhead.map(Number::from),
@@ -159,14 +196,42 @@ impl<'a> Point<'a> {
     }
 }
 
-impl From<&points::Peak> for Peak {
-    fn from(peak: &points::Peak) -> Self {
-        Self {
+impl Peak {
+    fn new(point: &points::Point<'_>) -> Option<Self> {
+        let peak = point.peak()?;
+        Some(Self {
+            explanation: Explanation::new(&point.at_peak()?),
             ops_per_s: peak.throughput.into(),
             clients: peak.clients,
             is_lower_bound: peak.is_lower_bound,
             operations: peak.operations.map(Operations::from),
             notes: keys(&peak.notes),
+        })
+    }
+}
+
+impl Explanation {
+    fn new(point: &points::Point<'_>) -> Self {
+        let prediction = point.prediction().map(|prediction| Predicted {
+            bound_ops_per_s: prediction.bound_ops_per_s,
+            ops_per_s: prediction.ops_per_s,
+            bottleneck: prediction.bottleneck.map(Limit::from),
+            quorum: prediction.quorum,
+            write_ms: prediction.write_ms,
+            read_ms: prediction.read_ms,
+            links: prediction.links.clone(),
+        });
+        let bottleneck = point.bottleneck().map(Limit::from);
+        Self { bottleneck, prediction, bound_share: point.bound_share() }
+    }
+}
+
+impl From<Bottleneck> for Limit {
+    fn from(bottleneck: Bottleneck) -> Self {
+        let direction = bottleneck.links().and_then(BusiestLinks::direction);
+        Self {
+            resource: limit_words(bottleneck.key()),
+            direction: direction.map(|to| to.to_string()),
         }
     }
 }
@@ -284,12 +349,16 @@ mod tests {
         results[1].phases[1].timeouts = 200;
         results[2].invalid_reasons.push("late".to_owned());
         let trials = Trial::from_results(&results);
-        let text = text(std::iter::once(Point::new(&experiment, &points::Point::new(&trials))));
+        let text =
+            text(std::iter::once(Point::new(&experiment, &points::Point::new(&trials))), &[]);
         let json: Value = serde_json::from_str(&text).unwrap();
         let [point] = &json["points"].as_array().unwrap()[..] else { panic!("{json}") };
         assert_eq!(point["trials"], 2);
         assert_eq!(point["invalid_trials"], 1);
         assert_eq!(point["parameters"]["k"], 3);
+        assert_eq!(point["prediction"]["quorum"], 5);
+        assert_eq!(point["prediction"]["links"].as_array().unwrap().len(), 5);
+        assert!(point["bottleneck"]["resource"].is_string() && point["bound_share"].is_null());
         assert_eq!(point["operations"]["succeeded"], 2000);
         assert_eq!(point["operations"]["failed"], 500);
         assert_eq!(point["operations"]["timed_out"], 200);

@@ -124,6 +124,7 @@ fn setup_and_statistics(report: &Report<'_>) -> String {
     }
     let paragraphs = [
         quality::histories(&report.quality),
+        quality::drift(&report.quality),
         report.quality.noise_floor.as_ref().map(quality::noise_floor),
         report.quality.simulation.as_ref().map(quality::model_error),
     ];

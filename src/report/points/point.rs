@@ -2,6 +2,8 @@
 
 use super::{Cost, Peak, Storage};
 use crate::trials::{ERROR_SHARE_BOUND, Note, ParameterList, ParameterValues, Trial, peak_metric};
+use distkv_experiment::bottleneck::Bottleneck;
+use distkv_experiment::cost::Prediction;
 use distkv_experiment::metric::{Metric, error_share, failed_share};
 use distkv_experiment::stats::Estimate;
 use distkv_experiment::{Parameters, TrialResult};
@@ -20,6 +22,7 @@ pub struct Point<'a> {
     measured: RefCell<BTreeMap<Metric, Rc<Measured>>>,
     notes: OnceCell<Vec<Note>>,
     peak: OnceCell<Option<Peak>>,
+    prediction: OnceCell<Option<Prediction>>,
     storage: OnceCell<Storage>,
     trial_costs: OnceCell<Vec<Option<Cost>>>,
 }
@@ -47,6 +50,7 @@ impl<'a> Point<'a> {
             measured: RefCell::default(),
             notes: OnceCell::new(),
             peak: OnceCell::new(),
+            prediction: OnceCell::new(),
             storage: OnceCell::new(),
             trial_costs: OnceCell::new(),
         }
@@ -127,6 +131,43 @@ impl<'a> Point<'a> {
     /// None unless the trials have measured their peak.
     pub fn peak(&self) -> Option<&Peak> {
         self.peak.get_or_init(|| Peak::new(self)).as_ref()
+    }
+
+    /// The point as it was with the clients of its peak; None if it has no peak.
+    pub fn at_peak(&self) -> Option<Self> {
+        let trials: Vec<&Trial> = self.trials.iter().filter_map(|trial| trial.at_peak()).collect();
+        (!trials.is_empty()).then(|| Self::new(trials))
+    }
+
+    /// What the cost model expects, from the parameters alone.
+    pub fn prediction(&self) -> Option<&Prediction> {
+        let predict = || Prediction::new(self.first_trial().with_measured_links());
+        self.prediction.get_or_init(predict).as_ref()
+    }
+
+    /// The throughput as a share of its bound.
+    pub fn bound_share(&self) -> Option<f64> {
+        Some(self.throughput()?.value() / self.prediction()?.bound_ops_per_s?)
+    }
+
+    /// The throughput as a share of the predicted one.
+    pub fn predicted_share(&self) -> Option<f64> {
+        Some(self.throughput()?.value() / self.prediction()?.ops_per_s?)
+    }
+
+    /// The trial with the median throughput among those that have the bottleneck of the point.
+    pub fn typical_trial(&self) -> Option<&'a Trial> {
+        let note = self.notes().iter().find(|note| note.bottleneck().is_some());
+        let mut trials = self.trials.clone();
+        trials.retain(|trial| note.is_none_or(|note| trial.notes().contains(note)));
+        let throughput = |trial: &Trial| trial.measure(&Metric::Throughput).unwrap_or(0.0);
+        trials.sort_by(|one, other| throughput(one).total_cmp(&throughput(other)));
+        trials.get(trials.len() / 2).copied()
+    }
+
+    /// The bottleneck of most trials.
+    pub fn bottleneck(&self) -> Option<Bottleneck> {
+        self.typical_trial()?.bottleneck()
     }
 
     /// True if `metric` is the peak, and that is only a lower bound.

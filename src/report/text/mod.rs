@@ -7,6 +7,7 @@ pub mod chapter;
 pub mod configurations;
 pub mod costs;
 pub mod environment;
+pub mod explanation;
 pub mod faults;
 pub mod predictions;
 pub mod quality;

@@ -117,6 +117,13 @@ pub fn cpu_steal(quality: &Quality) -> Option<Remark> {
     Some(Remark::about_interference(&fact, steal.interference, advice))
 }
 
+/// None if all trials were long enough to be tested for drift.
+pub fn drift(quality: &Quality) -> Option<String> {
+    let (count, total) = (quality.drift_unknown_count, quality.valid_count);
+    (count > 0)
+        .then(|| format!("Drift was not judged in {count} of {total} trials, which are too short."))
+}
+
 pub fn noise_floor(noise: &NoiseFloor) -> String {
     format!(
         "Noise floor: in {} pairs of identical trials, throughput differs by up to {:.2}x. The \

@@ -39,7 +39,6 @@ impl Note {
     pub const BEYOND_BOUND: Self = Self(remarks::BEYOND_BOUND);
     pub const MOST_CLIENTS: Self = Self(remarks::MOST_CLIENTS);
     pub const NO_PREDICTION: Self = Self(remarks::NO_PREDICTION);
-    pub const NOT_JUDGED: Self = Self(remarks::NOT_JUDGED);
     pub const NOT_STARTED: Self = Self(remarks::NOT_STARTED);
     pub const OTHER_PROCESSES: Self = Self("other programs took over 10 % of CPU time");
     pub const PEAK_OF_CORES: Self = Self(remarks::PEAK_OF_CORES);

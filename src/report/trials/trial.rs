@@ -2,10 +2,11 @@
 
 use super::{Note, ParameterValues};
 use distkv_bench::Phase;
+use distkv_experiment::bottleneck::Bottleneck;
 use distkv_experiment::conditions::Distortion;
 use distkv_experiment::metric::Metric;
 use distkv_experiment::quantity::{ALL_KINDS, PEAK_OPS_PER_S, RECORDS_PASSING_PEAK, TURNS_COUNT};
-use distkv_experiment::remarks::Assessment;
+use distkv_experiment::remarks::{Assessment, NOT_JUDGED};
 use distkv_experiment::{Parameters, PhaseResult, TrialResult};
 use serde_json::Value;
 use std::sync::OnceLock;
@@ -128,6 +129,15 @@ impl Trial {
         &self.assessment().notes
     }
 
+    pub fn bottleneck(&self) -> Option<Bottleneck> {
+        self.assessment().facts.bottleneck
+    }
+
+    /// True if its run was too short for the test of a drifting throughput.
+    pub fn is_drift_unknown(&self) -> bool {
+        self.assessment().facts.notes.contains(&NOT_JUDGED)
+    }
+
     /// The conditions of its machine that distort it.
     pub fn distortions(&self) -> &[Distortion] {
         &self.assessment().facts.distortions
@@ -161,7 +171,12 @@ impl Trial {
 
     /// True if it has a peak that the harness, and not the store, has limited.
     pub fn is_peak_lower_bound(&self) -> bool {
-        self.at_peak().is_some_and(|peak| peak.assessment().facts.is_lower_bound)
+        self.at_peak().is_some_and(Self::is_lower_bound)
+    }
+
+    /// The same for a trial [at its peak](Self::at_peak).
+    pub fn is_lower_bound(&self) -> bool {
+        self.assessment().facts.is_lower_bound
     }
 
     /// The trial as it was while `metric` was measured, which decides its bottleneck and its notes.
@@ -202,7 +217,9 @@ impl Trial {
         self.assessment.get_or_init(|| {
             let facts = Assessment::new(&self.result);
             let remarks = facts.remarks.iter().copied().map(Note::from_key).collect();
-            let notes = facts.notes.iter().copied().map(Note::from_key).collect();
+            // This holds for nearly all trials, so the report states it once.
+            let own = facts.notes.iter().filter(|note| **note != NOT_JUDGED);
+            let notes = own.copied().map(Note::from_key).collect();
             Assessed { facts, remarks, notes }
         })
     }

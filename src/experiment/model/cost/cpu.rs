@@ -7,7 +7,7 @@ use crate::model::utilisation::{FULL, SHARED_CORES};
 
 /// Returns the throughput from which `trial` is expected to be CPU-bound, if its real processes share
 /// so many `cores`; None where there is no model.
-pub fn cpu_ops_per_s(trial: &Parameters, cores: u32) -> Option<f64> {
+pub fn cpu_ops_per_s(trial: &Parameters, cores: usize) -> Option<f64> {
     let (model, costs) = (CostModel::new(trial)?, trial.costs.or_else(built_in_costs)?);
     let (requests, spread) = (model.mix.per_operation(), model.spread);
     let traffic = model.traffic(requests, Counting::Prediction);
@@ -29,7 +29,7 @@ pub fn cpu_ops_per_s(trial: &Parameters, cores: u32) -> Option<f64> {
         nodes_us.fold((generator_us, 0.0_f64), |(all, busiest), us| (all + us, busiest.max(us)));
     let shared_us = match (trial.target, trial.placement) {
         (TrialTarget::Processes, _) => {
-            (all_us / f64::from(cores)).max(generator_us / f64::from(trial.generators.max(1)))
+            (all_us / cores as f64).max(generator_us / f64::from(trial.generators.max(1)))
         }
         (TrialTarget::Sim, PlacementKind::Shared) => all_us / f64::from(SHARED_CORES),
         (TrialTarget::Sim, PlacementKind::Apart) => 0.0,

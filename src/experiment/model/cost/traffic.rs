@@ -11,8 +11,10 @@ use distkv_core::types::ReadMode;
 #[derive(Clone, Copy, Debug, Default, PartialEq, serde::Serialize)]
 pub struct NodeTraffic {
     /// The bytes that leave the node.
+    #[serde(rename = "sent_bytes")]
     pub sent: f64,
     /// The bytes that arrive at the node.
+    #[serde(rename = "received_bytes")]
     pub received: f64,
 }
 

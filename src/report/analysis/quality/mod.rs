@@ -24,6 +24,8 @@ pub struct Quality {
     pub distortions: BTreeMap<Distortion, usize>,
     /// The number of valid trials whose throughput exceeds their bandwidth bound.
     pub beyond_bound_count: usize,
+    /// The number of valid trials that were too short for the test of a drifting throughput.
+    pub drift_unknown_count: usize,
     pub unlike_trace: Option<UnlikeTrace>,
     pub cpu_steal: Option<CpuSteal>,
     pub other_processes: Option<Interference>,
@@ -81,6 +83,7 @@ impl Quality {
             valid_count: valid.len(),
             distortions,
             beyond_bound_count: beyond_bound.count(),
+            drift_unknown_count: valid.iter().filter(|trial| trial.is_drift_unknown()).count(),
             unlike_trace: UnlikeTrace::new(&valid),
             cpu_steal: CpuSteal::new(&valid, points),
             other_processes: Interference::new(points, Note::OTHER_PROCESSES),

@@ -26,7 +26,7 @@ fn method(figure: &Figure) -> String {
     parts.push(statistics(figure, &origin));
     parts.extend(deterministic_points(figure));
     parts.extend(pooled_points(figure));
-    let is_told_otherwise = [Note::NOT_STARTED, Note::BEHIND, Note::INTERLEAVED, Note::NOT_JUDGED];
+    let is_told_otherwise = [Note::NOT_STARTED, Note::BEHIND, Note::INTERLEAVED];
     for (note, count) in &origin.notes {
         if !is_told_otherwise.contains(note) && !is_in_footnote(*note) {
             parts.push(note_in_trials(*note, *count));

@@ -66,6 +66,7 @@ impl<'a> Columns<'a> {
             self.reported_resources(),
             self.peak(),
             self.same_route(),
+            self.model(),
         ]
         .concat()
     }
@@ -366,6 +367,29 @@ impl<'a> Columns<'a> {
             self.flag("peak_gain_is_upper_bound", |row| {
                 Some(row.peak_speedup?.bounded == Bounded::AtMost)
             }),
+        ]
+    }
+
+    /// The throughput beside its bound and its prediction.
+    fn model(&self) -> Vec<ColumnDefinition> {
+        let meaning = "'share' is that of the bandwidth bound.";
+        let share = |name, heading, is_main: bool, share: fn(&Point<'_>) -> Option<f64>| {
+            self.number(name, heading, |row| Some((100.0 * share(row.point)?).round()))
+                .terminal_if(is_main, Section::Throughput, "share")
+                .terminal_fields(self.fields(|row| fields::percent(share(row.point))))
+                .terminal_notes(Topic::Meaning, [meaning.to_owned()])
+                .priority(210)
+        };
+        // Under an offered load, the share only repeats that load.
+        let is_closed = self.any(|point| point.parameters().offered_ops_per_s <= 0.0);
+        vec![
+            share("bound_percent", "% of bound", !self.compares_peaks && is_closed, |point| {
+                point.bound_share()
+            }),
+            share("peak_bound_percent", "peak % of bound", self.compares_peaks, |point| {
+                point.at_peak()?.bound_share()
+            }),
+            self.number("predicted_ops_per_s", "", |row| row.point.prediction()?.ops_per_s),
         ]
     }
 

@@ -129,7 +129,7 @@ pub fn remarks(configurations: &Configurations<'_>) -> Option<String> {
         .points()
         .flat_map(|point| point.notes().iter().copied())
         .filter(|note| note.bottleneck().is_none())
-        .filter(|note| ![Note::NOT_JUDGED, Note::READING_UPDATES].contains(note))
+        .filter(|note| *note != Note::READING_UPDATES)
         .collect();
     if notes.is_empty() {
         return None;
