@@ -11,7 +11,7 @@ use std::path::Path;
 use xxhash_rust::xxh3::xxh3_64;
 
 /// Files and directories that are built in, but have no effect on a trial with given parameters.
-const OMITTED: [&str; 24] = [
+const OMITTED: [&str; 27] = [
     "Cargo.lock",
     "experiments",
     "scripts",
@@ -19,6 +19,9 @@ const OMITTED: [&str; 24] = [
     "src/build_info.rs",
     "src/cli",
     "src/experiment/model/bottleneck",
+    "src/experiment/model/cost/cpu.rs",
+    "src/experiment/model/cost/latency.rs",
+    "src/experiment/model/cost/prediction.rs",
     "src/experiment/model/metric",
     "src/experiment/model/naming.rs",
     "src/experiment/model/parameters/words.rs",

@@ -4,7 +4,7 @@
 //! before the packet was sent until its own, divided by the length of this time. If sending these
 //! bytes took longer, that time is the divisor, so that acknowledgements which arrive together do
 //! not raise the rate. If little is sent, samples are far below what the path could carry, so the
-//! estimate is the highest one of the last seconds. A long burst on an idle path shows what that path
+//! estimate is the highest one of the last seconds. A burst that has queued shows what the path
 //! carries, so a few such bursts replace an older estimate sooner.
 //!
 //! Source: the delivery rate of BBR (draft-cheng-iccrg-delivery-rate-estimation), without its marks
@@ -32,7 +32,10 @@ pub(super) struct DeliveryRate {
     span_began: Instant,
     /// The value of `delivered_bytes` when the path was last idle.
     delivered_when_idle: u64,
-    /// The number of long bursts that have ended since `span_began`.
+    least_round_trip: Option<Duration>,
+    /// True if a packet has taken twice the least round trip since the path was last idle.
+    has_queued: bool,
+    /// The number of long bursts that have queued and ended since `span_began`.
     burst_count: u32,
 }
 
@@ -42,7 +45,8 @@ impl DeliveryRate {
         if is_idle {
             (self.delivered_at, self.first_sent_at) = (now, now);
             let burst_bytes = self.delivered_bytes - self.delivered_when_idle;
-            self.burst_count += u32::from(burst_bytes >= LONG_BURST_BYTES);
+            self.burst_count += u32::from(self.has_queued && burst_bytes >= LONG_BURST_BYTES);
+            self.has_queued = false;
             self.delivered_when_idle = self.delivered_bytes;
         }
         Mark {
@@ -57,6 +61,10 @@ impl DeliveryRate {
         self.delivered_bytes += bytes as u64;
         self.delivered_at = now;
         self.first_sent_at = self.first_sent_at.max(sent_at);
+        let round_trip = now.since(sent_at);
+        let least = self.least_round_trip.map_or(round_trip, |least| least.min(round_trip));
+        self.least_round_trip = Some(least);
+        self.has_queued |= round_trip > least * 2;
         let took = now.since(mark.delivered_at).max(sent_at.since(mark.first_sent_at));
         // This runs for every packet, so it uses 64 bits. Above 18 GB the rate comes out too low.
         let nanos = u64::try_from(took.as_nanos()).unwrap_or(u64::MAX).max(1);
@@ -81,7 +89,7 @@ impl DeliveryRate {
 
 /// A maximum counts for one to two spans.
 const SPAN: Duration = Duration::from_secs(5);
-/// A span also ends after so many long bursts.
+/// A span also ends after so many long bursts that have queued.
 const SPAN_BURSTS: u32 = 2;
 const LONG_BURST_BYTES: u64 = 4000;
 
@@ -142,6 +150,17 @@ mod tests {
             let rate = delivery.bytes_per_s(at(step * 200_000 + 100_010)).unwrap();
             assert_eq!(rate == fast, step < 4, "after {step} bursts: {rate}");
         }
+    }
+
+    #[test]
+    fn bursts_that_fit_a_long_path_do_not_lower_its_estimate() {
+        let mut delivery = DeliveryRate::default();
+        burst(&mut delivery, 0, 1, 50_000);
+        let first = delivery.bytes_per_s(at(50_010));
+        for step in 1..=8 {
+            burst(&mut delivery, step * 200_000, 1000, 50_000);
+        }
+        assert_eq!(delivery.bytes_per_s(at(1_700_000)), first);
     }
 
     #[test]

@@ -506,8 +506,8 @@ impl Transport {
     }
 
     /// The highest rate in bytes per second, with headers, at which `peer` received data in the
-    /// last five to ten seconds, or in its last few long bursts. The path may carry more than was
-    /// sent.
+    /// last five to ten seconds, or in the last few bursts that have queued. The path may carry
+    /// more than was sent.
     #[must_use]
     pub fn delivery_rate(&self, now: Instant, peer: SocketAddr) -> Option<u64> {
         self.peer(peer)?.delivery_rate(now)

@@ -4,8 +4,8 @@ use super::distance_tests::result;
 use crate::model::bottleneck::{Bottleneck, process_uses};
 use crate::model::cost::Prediction;
 
-/// Asserts that the throughput of a trial and the bytes that its leader sends are within 15 % of the
-/// prediction, and that it has the predicted bottleneck.
+/// Asserts that the throughput of a trial and the bytes that its leader sends are within 15 % of
+/// the prediction, and that it has the predicted bottleneck.
 fn assert_as_predicted(policy: &str, lines: &str) {
     let result = result(policy, &format!("warmup_ms = 500\nduration_ms = 1000\n{lines}"));
     let (run, predicted) = (&result.phases[1], Prediction::new(&result.trial.config).unwrap());

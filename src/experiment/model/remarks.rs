@@ -10,6 +10,7 @@ use super::quantity;
 use super::result::{PhaseResult, TrialResult};
 use super::trial::{Parameters, TrialKind};
 use distkv_bench::{Phase, nearest_count};
+use distkv_core::config::NamedPolicy;
 use std::collections::BTreeMap;
 
 /// The remark for an election that no fault of the trial was meant to cause.
@@ -173,8 +174,10 @@ fn remarks_with(result: &TrialResult, bottleneck: Option<Bottleneck>) -> Vec<&'s
         && 2.0 * found > f64::from(parameters.clients_max);
     let stolen = run.numbers.get(quantity::STOLEN_SHARE).copied().unwrap_or(0.0);
     // The measured rate of a host's link is too rough for this check, and so is a mean scan length.
+    // A user's policy may send less than it picks without measurements.
     let is_exact = (result.provenance.hosts.is_empty() || parameters.link_model().is_some())
-        && !parameters.has_scans();
+        && !parameters.has_scans()
+        && !parameters.policy.parse().is_ok_and(NamedPolicy::is_registered);
     let is_beyond = is_exact
         && bound_ops_per_s(result)
             .is_some_and(|most| run.throughput_ops_per_s > BOUND_TOLERANCE * most);

@@ -186,6 +186,7 @@ mod tests {
             warning: "The files are on tmpfs. Choose another --out.".to_owned(),
         };
         Quality {
+            drift_unknown_count: 0,
             valid_count: 9,
             distortions: [(in_memory, 9)].into(),
             beyond_bound_count: 1,

@@ -5,12 +5,13 @@
 //! the previous one. If they are late, it is sent again to all. Periodic heartbeats always go to
 //! all nodes, which shows anew which ones are the quickest.
 //!
-//! While confirmations wait in queues, heartbeats for reads are spaced by a quarter of that wait, and
-//! the reads in between share one. Otherwise their heartbeats would fill a slow link.
+//! While confirmations wait in queues, heartbeats for reads are spaced by a quarter of that wait,
+//! and the reads in between share one. Otherwise their heartbeats would fill a slow link.
 //!
 //! This steers what is sent, never what counts: a heartbeat that is not sent is like a lost one.
-//! Invariants: a heartbeat to few nodes is sent again to all within twice [`QUICK`], and all are then
-//! asked for [`QUICK_RUN`] heartbeats at least. On slow or lossy links, all are nearly always asked.
+//! Invariants: a heartbeat to few nodes is sent again to all within twice [`QUICK`], and all are
+//! then asked for [`QUICK_RUN`] heartbeats at least. On slow or lossy links, all are nearly always
+//! asked.
 
 use crate::time::{Duration, Instant};
 use crate::types::NodeSet;
@@ -21,7 +22,7 @@ pub(super) struct Confirmers {
     pub(super) is_wanted: bool,
     /// The time of the last heartbeat.
     sent_at: Instant,
-    /// The least time from a heartbeat to the next one for reads.
+    /// The least time from a heartbeat to the next one for reads. Periodic heartbeats ignore it.
     spacing: Duration,
     /// The heartbeat that is being timed, and the time from which that is done.
     timed: Option<(u64, Instant)>,
@@ -56,8 +57,8 @@ impl Confirmers {
         self.timed.map(|(sequence, _)| sequence)
     }
 
-    /// Notes that the answers of `nodes` confirm the timed heartbeat. `latest` is the last one sent,
-    /// and `round_trip` the longest that the links take without queues.
+    /// Notes that the answers of `nodes` confirm the timed heartbeat. `latest` is the last one
+    /// sent, and `round_trip` the longest that the links take without queues.
     pub(super) fn note_confirmed(
         &mut self,
         now: Instant,

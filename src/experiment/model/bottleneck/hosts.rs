@@ -13,7 +13,8 @@ use std::borrow::Cow;
 const MEASURED_WITHIN: f64 = 1.25;
 
 /// The parameters of a trial. On hosts and without an emulated rate, it gets the rates that were
-/// measured from each node's host, unless nodes share a host or the run has shown these to be too low.
+/// measured from each node's host, unless nodes share a host or the run has shown these to be too
+/// low.
 pub(in crate::model) fn measured_links(result: &TrialResult) -> Cow<'_, Parameters> {
     let trial = &result.trial.config;
     let hosts = result.provenance.hosts.iter().filter(|host| host.has_nodes);
@@ -66,8 +67,7 @@ pub(super) fn has_full_load_link(result: &TrialResult) -> bool {
         let mbit = values * run.throughput_ops_per_s * trial.value_bytes as f64 / 125e3;
         if link_mbit > 0.0 { mbit / loading.len() as f64 / link_mbit } else { 0.0 }
     };
-    let puts = trial.put_share();
-    let gets = 1.0 - puts * (1.0 - trial.reads_per_write());
+    let (puts, gets) = (trial.put_share(), trial.values_read());
     let fuller = share(puts, sending_mbit).max(share(gets, receiving_mbit));
     (FULL..=MEASURED_WITHIN).contains(&fuller)
         && link_use(&measured_links(result), run).is_none_or(|(node_link, _)| node_link < FULL)

@@ -26,7 +26,8 @@ pub(super) fn cores_share(result: &TrialResult, run: &PhaseResult) -> Option<f64
     single_threaded.map(|process| core_use(trial, process, run)).chain(together).reduce(f64::max)
 }
 
-/// The use of one core by a process. That of the first generator has a thread for each of `generators`.
+/// The use of one core by a process. That of the first generator has a thread for each of
+/// `generators`.
 pub(super) fn core_use(trial: &Parameters, process: &NodeResources, run: &PhaseResult) -> f64 {
     let is_threaded = process.role == quantity::GENERATOR && process.node == 0;
     let threads = if is_threaded { trial.generators.max(1) } else { 1 };
@@ -34,14 +35,10 @@ pub(super) fn core_use(trial: &Parameters, process: &NodeResources, run: &PhaseR
 }
 
 /// The share of the time for which the busiest disk that writes must wait for was syncing. A write
-/// needs the leader and the fastest followers. Syncs that are short beside the round trips do not
-/// count, because any steady load keeps a disk syncing.
-pub(super) fn disk_share(
-    trial: &Parameters,
-    model: &CostModel<'_>,
-    run: &PhaseResult,
-) -> Option<f64> {
-    let least_nanos = 1e9 * trial.usual_round_trip_seconds(1.0) / 4.0;
+/// needs the leader and the fastest followers. Syncs that are short beside the network's latency do
+/// not count, because any steady load keeps a disk syncing.
+pub(super) fn disk_share(model: &CostModel<'_>, run: &PhaseResult) -> Option<f64> {
+    let least_nanos = 1e9 * model.idle_operation_seconds() / 4.0;
     let share = |node: &NodeResources| {
         let is_short = (*node.counts.get(SYNC_NANOS)? as f64) < least_nanos * node.syncs as f64;
         if is_short { Some(0.0) } else { sync_share(node, run) }
@@ -92,17 +89,18 @@ pub(super) fn client_window_share(
     let rate = run.throughput_ops_per_s * trial.value_bytes as f64;
     let puts = trial.put_share();
     rate * (puts / model.client_window_rate(true))
-        .max((1.0 - puts) / model.client_window_rate(false))
+        .max(trial.values_read() / model.client_window_rate(false))
 }
 
-/// The greatest share of the time for which operations waited for room among a node's values in flight.
+/// The greatest share of the time for which operations waited for room among a node's values in
+/// flight.
 pub(super) fn in_flight_share(run: &PhaseResult) -> Option<f64> {
     let waited = run.nodes.iter().filter_map(|node| node.count(IN_FLIGHT_WAIT_NANOS)).max()?;
     Some(waited as f64 / 1e9 / run.seconds)
 }
 
-/// The use of a generator's bounds for large values, if its clients can exceed them. By Little's law,
-/// it has its rate times the round trips in flight.
+/// The use of a generator's bounds for large values, if its clients can exceed them. By Little's
+/// law, it has its rate times the round trips in flight.
 pub(super) fn client_share(trial: &Parameters, run: &PhaseResult) -> Option<f64> {
     let put_seconds = trial.usual_round_trip_seconds(1.0);
     let get_seconds = trial.usual_round_trip_seconds(0.0);

@@ -81,12 +81,14 @@ impl CostModel<'_> {
             (Ok(RequestDistribution::ZipfianTrue | RequestDistribution::Latest), _) => {
                 ranked(&zipf_weight)
             }
-            (Ok(RequestDistribution::Hotspot), Some(workload)) => {
-                let hot = (records * workload.hotspot_data_fraction).clamp(1.0, records);
+            (Ok(RequestDistribution::Hotspot), Some(workload))
+                if (1.0..records).contains(&(records * workload.hotspot_data_fraction)) =>
+            {
+                let hot = records * workload.hotspot_data_fraction;
                 let share = workload.hotspot_operation_fraction;
                 let sets = [(hot, share), (records - hot, 1.0 - share)];
                 let class = |(count, share)| Class { count, popularity: share / count };
-                sets.into_iter().filter(|(count, _)| *count > 0.0).map(class).collect()
+                sets.into_iter().map(class).collect()
             }
             (Ok(RequestDistribution::Exponential), Some(workload)) => {
                 let rest = 1.0 - workload.exponential_percentile / 100.0;

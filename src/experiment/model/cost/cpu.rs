@@ -1,12 +1,12 @@
-//! The throughput that the CPU allows, by the costs of the simulator's calibration. It tells before a
-//! run whether the CPU will be the limit, and is no part of a prediction.
+//! The throughput that the CPU allows, by the costs of the simulator's calibration. It tells before
+//! a run whether the CPU will be the limit, and is no part of a prediction.
 
 use super::{CostModel, Counting, Parameters, per_second};
 use crate::model::trial::{PlacementKind, TrialTarget, built_in_costs};
 use crate::model::utilisation::{FULL, SHARED_CORES};
 
-/// Returns the throughput from which `trial` is expected to be CPU-bound, if its real processes share
-/// so many `cores`; None where there is no model.
+/// Returns the throughput from which `trial` is expected to be CPU-bound, if its real processes
+/// share so many `cores`; None where there is no model.
 pub fn cpu_ops_per_s(trial: &Parameters, cores: usize) -> Option<f64> {
     let (model, costs) = (CostModel::new(trial)?, trial.costs.or_else(built_in_costs)?);
     let (requests, spread) = (model.mix.per_operation(), model.spread);
@@ -21,7 +21,7 @@ pub fn cpu_ops_per_s(trial: &Parameters, cores: usize) -> Option<f64> {
             + costs.datagram_us * traffic.datagrams * node.sent / traffic.bytes
             + round_us / trial.sessions() as f64
     });
-    let values = requests.puts + requests.gets + requests.scans * model.mix.rows_per_scan;
+    let values = requests.puts + model.mix.values_read();
     let generator_us = costs.operation_us * (requests.puts + requests.reads())
         + costs.operation_byte_ns * values * model.mix.stored_bytes / 1e3;
     // Each node has one thread for this work.

@@ -99,8 +99,9 @@ impl CostModel<'_> {
         2.0 * self.trial.client_delay_ms + holders_ms.get(usize::from(code.k()) - 1).unwrap_or(&0.0)
     }
 
-    /// What a get usually waits for beyond the least. A follower must ask the leader before it answers
-    /// a linearizable one. Shards are gathered during that wait, and so delay only the other modes.
+    /// What a get usually waits for beyond the least. A follower must ask the leader before it
+    /// answers a linearizable one. Shards are gathered during that wait, and so delay only the
+    /// other modes.
     fn further_get_ms(&self) -> f64 {
         let trial = self.trial;
         let asked = (1.0 - 1.0 / self.readers()) * 2.0 * trial.delay_ms;

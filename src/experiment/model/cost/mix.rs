@@ -75,6 +75,12 @@ impl Mix {
     pub fn per_operation(&self) -> Requests {
         self.requests(self.write_share, 1.0 - self.write_share)
     }
+
+    /// The mean number of values that an operation reads, including the rows of scans.
+    pub fn values_read(&self) -> f64 {
+        let requests = self.per_operation();
+        requests.gets + requests.scans * self.rows_per_scan
+    }
 }
 
 /// The mean number of rows of a scan. One that starts near the last key returns fewer than it asks
@@ -117,6 +123,11 @@ impl Parameters {
     /// The mean number of reads that a write makes first.
     pub(crate) fn reads_per_write(&self) -> f64 {
         Mix::new(self).gets_per_write
+    }
+
+    /// The mean number of values that an operation reads.
+    pub(crate) fn values_read(&self) -> f64 {
+        Mix::new(self).values_read()
     }
 
     /// True if the workload has updates that read their record before they write it, as YCSB's do.

@@ -1,9 +1,11 @@
-//! The cost model: the traffic, quorum, throughput and latency that follow from a point's parameters.
+//! The cost model: the traffic, quorum, throughput and latency that follow from a point's
+//! parameters.
 //!
 //! It serves the bounds of figures, the prediction of each point and the planner's estimates. It
 //! counts in two ways. A *bound* has only the payload and the added delays, and gives caches the
-//! benefit of the doubt, so that no system can exceed it. A *prediction* adds the headers of the
-//! wire format, acknowledgements, heartbeats, retransmissions and the expected cache misses.
+//! benefit of the doubt, so that no built-in policy exceeds it on average. A *prediction* adds the
+//! headers of the wire format, acknowledgements, heartbeats, retransmissions and the expected cache
+//! misses.
 //!
 //! No constant is fitted to a measurement. Neither count includes the time of the CPU or the disk;
 //! `cpu` estimates the former separately, from a calibration.
@@ -98,7 +100,8 @@ fn per_second(seconds: f64) -> Option<f64> {
 }
 
 /// The most writes per second that the links of `trial` allow a store which spreads each value over
-/// some of its nodes, with `code`, and accepts writes at all of them; None without a bandwidth limit.
+/// some of its nodes, with `code`, and accepts writes at all of them; None without a bandwidth
+/// limit.
 pub fn spread_puts_per_s(trial: &Parameters, code: Code) -> Option<f64> {
     // Each value comes in once, and its other holders get a share each.
     let received = 1.0 + f64::from(code.n() - 1) / f64::from(code.k());
@@ -108,7 +111,8 @@ pub fn spread_puts_per_s(trial: &Parameters, code: Code) -> Option<f64> {
 
 /// The times by which the harness plans and paces a trial. They are 0 where there is no model.
 impl Parameters {
-    /// The least time of so many writes and reads of the workload, by the links and the round trips.
+    /// The least time of so many writes and reads of the workload, by the links and the round
+    /// trips.
     pub(crate) fn least_seconds(&self, writes: f64, reads: f64) -> f64 {
         self.modelled(|model| model.least_seconds(model.mix.requests(writes, reads)))
     }
@@ -138,7 +142,8 @@ impl Parameters {
         })
     }
 
-    /// The mean time that delays add to an operation, if the share `writes` of the operations write.
+    /// The mean time that delays add to an operation, if the share `writes` of the operations
+    /// write.
     pub(crate) fn usual_round_trip_seconds(&self, writes: f64) -> f64 {
         self.modelled(|model| {
             let ([put, get], requests) =

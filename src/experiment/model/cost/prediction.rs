@@ -30,8 +30,8 @@ pub struct Prediction {
 }
 
 impl Prediction {
-    /// Returns the prediction for a point; None unless it puts DistKV under a load of one value size,
-    /// without faults.
+    /// Returns the prediction for a point; None unless it puts DistKV under a load of one value
+    /// size, without faults.
     pub fn new(trial: &Parameters) -> Option<Self> {
         if !trial.records_timeline() || !trial.has_bound() {
             return None;
@@ -42,7 +42,7 @@ impl Prediction {
         let of_links = model
             .capacity_ops_per_s()
             .map(|ops_per_s| (ops_per_s, Bottleneck::Links(model.busiest_links(&traffic))));
-        let limits = of_links.into_iter().chain(model.demand());
+        let limits = of_links.into_iter().chain(model.demands());
         let (ops_per_s, bottleneck) = limits.min_by(|one, other| one.0.total_cmp(&other.0)).unzip();
         let latency_ms = |writes: f64, share: f64| {
             let requests = model.mix.requests(writes, 1.0 - writes);
@@ -67,17 +67,14 @@ impl CostModel<'_> {
         self.idle_seconds(self.mix.per_operation(), Counting::Prediction)
     }
 
-    /// The throughput that the clients would reach on links that never queue.
-    fn demand(&self) -> Option<(f64, Bottleneck)> {
+    /// The throughputs that the offered load and the clients would allow on links that never queue.
+    fn demands(&self) -> impl Iterator<Item = (f64, Bottleneck)> {
         let trial = self.trial;
-        if trial.kind == TrialKind::Capacity {
-            None
-        } else if trial.offered_ops_per_s > 0.0 {
-            Some((trial.offered_ops_per_s, Bottleneck::OfferedLoad))
-        } else {
-            let ops_per_s = per_second(self.idle_operation_seconds() / trial.sessions() as f64)?;
-            Some((ops_per_s, Bottleneck::RoundTrips))
-        }
+        // A capacity search offers more than its first load.
+        let is_offered = trial.offered_ops_per_s > 0.0 && trial.kind != TrialKind::Capacity;
+        let offered = is_offered.then_some((trial.offered_ops_per_s, Bottleneck::OfferedLoad));
+        let of_clients = per_second(self.idle_operation_seconds() / trial.sessions() as f64);
+        offered.into_iter().chain(of_clients.map(|ops_per_s| (ops_per_s, Bottleneck::RoundTrips)))
     }
 
     fn busiest_links(&self, traffic: &Traffic) -> BusiestLinks {

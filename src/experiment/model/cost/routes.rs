@@ -1,4 +1,5 @@
-//! The routes that writes and reads really take, which for short values differ from those asked for.
+//! The routes that writes and reads really take, which for short values differ from those asked
+//! for.
 
 use super::spread::Spread;
 use super::{CostModel, Parameters};

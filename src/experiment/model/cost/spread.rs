@@ -7,7 +7,7 @@ use distkv_core::config::{EpochConfig, NamedPolicy, Quorums};
 use distkv_core::paxos::planned_assignment;
 use distkv_core::types::{Epoch, NodeSet};
 
-/// How a value is spread. An adaptive policy may send more than this, but never less.
+/// How a value is spread. A built-in policy may send more than this, but never less.
 #[derive(Clone, Copy, Debug)]
 pub(super) struct Spread {
     /// The part of the value that the leader and each awaited follower store.

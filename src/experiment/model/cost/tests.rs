@@ -133,7 +133,8 @@ fn the_predicted_bottleneck_is_the_lowest_limit() {
         ("node_rate_shares = [1,1,1,1,0.1]", "follower's link, in"),
         ("policy = 'replicate', node_rate_shares = [1,1,1,1,0.1]", "leader's link, out"),
         ("offered_ops_per_s = 0.1", "offered load"),
-        ("offered_ops_per_s = 1", "leader's link, out"),
+        ("offered_ops_per_s = 1", "clients' round trips"),
+        ("offered_ops_per_s = 1, clients_max = 8", "leader's link, out"),
     ] {
         let links = if lines.contains("links") { "" } else { ", links = 'duplex'" };
         let predicted = Prediction::new(&trial(&format!("{lines}{links}"))).unwrap();
@@ -145,8 +146,8 @@ fn the_predicted_bottleneck_is_the_lowest_limit() {
 
 #[test]
 fn a_scan_counts_its_rows_and_ends_at_the_last_key() {
-    // Scans of E ask for 1 to 100 rows, which is 50.5 on average. Among 1,000 records, one of length
-    // L loses L (L - 1) / 2,000 rows, and the mean of L (L - 1) is 3,333. Inserts are 5 %.
+    // Scans of E ask for 1 to 100 rows, which is 50.5 on average. Among 1,000 records, one of
+    // length L loses L (L - 1) / 2,000 rows, and the mean of L (L - 1) is 3,333. Inserts are 5 %.
     let trial = trial("policy = 'replicate', workload = 'e', records = 1000");
     let values = 0.95 * (50.5 - 3333.0 / 2000.0) + 0.05 * 4.0;
     assert_near(bound(&trial).unwrap(), 125.0 / values, "scans");

@@ -72,8 +72,8 @@ impl CostModel<'_> {
         self.busiest_seconds(&self.traffic(requests, counting), counting)
     }
 
-    /// The share of the busiest link's time that heartbeats take, if they wait `queue_seconds` there.
-    /// Behind a queue of a tenth of the election timeout, the leader sends them less often.
+    /// The share of the busiest link's time that heartbeats take, if they wait `queue_seconds`
+    /// there. Behind a queue of a tenth of the election timeout, the leader sends them less often.
     pub(super) fn heartbeat_share(&self, queue_seconds: f64) -> f64 {
         let timing = Timing::default();
         let election = timing.election().as_secs_f64();
@@ -101,8 +101,8 @@ impl CostModel<'_> {
         self.node_link_seconds(traffic, counting).flatten().fold(0.0, f64::max)
     }
 
-    /// The time for which `traffic` occupies each node's link, outbound and inbound. A slow follower
-    /// that no write awaits falls behind, and so counts with the full bandwidth.
+    /// The time for which `traffic` occupies each node's link, outbound and inbound. A slow
+    /// follower that no write awaits falls behind, and so counts with the full bandwidth.
     pub(super) fn node_link_seconds(
         &self,
         traffic: &Traffic,

@@ -4,7 +4,8 @@ use super::{CostModel, Counting};
 
 /// The sizes of the parts of messages that are not payload.
 pub(super) mod header {
-    /// YCSB's keys have a prefix and a number of up to 19 digits. Four more bytes give their length.
+    /// YCSB's keys have a prefix and a number of up to 19 digits. Four more bytes give their
+    /// length.
     const KEY: f64 = 27.0;
     /// Every message of a client or to it has a frame, a kind, and the numbers of its request.
     const OF_CLIENT: f64 = 11.0 + 26.0;
@@ -14,7 +15,8 @@ pub(super) mod header {
     pub const RESPONSE: f64 = OF_CLIENT + 12.0;
     /// A row in the response to a scan.
     pub const ROW: f64 = KEY + 12.0;
-    /// A value in a message between nodes: its id, code, digest and command, and one shard's header.
+    /// A value in a message between nodes: its id, code, digest and command, and one shard's
+    /// header.
     pub const VALUE: f64 = 17.0 + 14.0 + 16.0 + (30.0 + KEY) + 17.0;
     /// The id of a value and a set of shards, in an acknowledgement or in a request for shards.
     pub const VALUE_ID: f64 = 25.0;

@@ -162,11 +162,8 @@ impl Parameters {
 
     /// Expected real time of a simulated trial, which follows the operations and the time in it.
     fn simulating_time(&self) -> Duration {
-        let rows = self.named_workload().map_or(0.0, |workload| {
-            let lengths = workload.min_scan_length as f64 + workload.max_scan_length as f64;
-            workload.proportions.scan * lengths / 2.0
-        });
-        let (puts, bytes) = (self.put_share(), self.value_bytes as f64 * (1.0 + rows));
+        let puts = self.put_share();
+        let bytes = self.value_bytes as f64 * self.values_read().max(1.0);
         let seconds = |millis: u64| millis as f64 / 1e3;
         let (warmup, run) = (seconds(self.warmup_ms), self.window(self.round_time()).as_secs_f64());
         let at_peak =

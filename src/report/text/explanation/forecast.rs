@@ -14,7 +14,7 @@ struct Forecast {
 }
 
 /// Returns the table of the predictions for `points`, with a warning if the `cores` of this machine
-/// will limit them. It is empty if the model covers none of them.
+/// will limit them.
 pub fn forecast(points: &[&Parameters], cores: Option<usize>) -> String {
     let mut entries =
         entries(points.iter().map(|point| (Forecast::new(point, cores), *point)).collect());

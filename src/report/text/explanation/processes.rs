@@ -27,7 +27,7 @@ pub(super) fn text(point: &Point<'_>) -> String {
     let mut sentences = vec![
         match point.trials.len() {
             1 => "The point has one trial.".to_owned(),
-            count => format!("This is the median of {}.", trials_text(count)),
+            count => format!("This is a typical one of {}.", trials_text(count)),
         },
         format!(
             "'CPU' is the share of one core, and the machine has {}.",

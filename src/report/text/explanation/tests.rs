@@ -5,7 +5,8 @@ use distkv_core::netem::LinkModel;
 use distkv_experiment::sample::sample;
 use distkv_experiment::{Experiment, Parameters};
 
-/// Replication and EC 3+2 with 64 KiB values at two bandwidths, in the reverse of their listed order.
+/// Replication and EC 3+2 with 64 KiB values at two bandwidths, in the reverse of their listed
+/// order.
 fn points() -> Vec<Parameters> {
     let mut points = Vec::new();
     for rate_mbit in [10_000.0, 200.0] {
