@@ -145,10 +145,10 @@ mod tests {
         let mut delivery = DeliveryRate::default();
         burst(&mut delivery, 0, 1, 1000);
         let fast = delivery.bytes_per_s(at(1010)).unwrap();
-        for step in 1..=4 {
+        for step in 1..=5 {
             burst(&mut delivery, step * 200_000, 1, 100_000);
             let rate = delivery.bytes_per_s(at(step * 200_000 + 100_010)).unwrap();
-            assert_eq!(rate == fast, step < 4, "after {step} bursts: {rate}");
+            assert_eq!(rate == fast, step < 5, "after {step} bursts: {rate}");
         }
     }
 

@@ -106,11 +106,11 @@ fn what_was_not_served_is_hollow_and_what_disturbed_a_trial_is_noted() {
     let figure = figure(&experiment("x = 'value_bytes'\ny = 'throughput'"), &results);
     let points = points(figure.first_panel(), "craft");
     let election = Note::from_key(remarks::ELECTION);
-    let unidentified = Note::from_key("limit not identified");
+    let bottleneck = Note::from_key("limited by the round trips");
     assert!(points.iter().map(Row::is_hollow).eq([true, true, false]));
     assert_eq!(points[0].notes, [Note::ERRORS]);
-    assert_eq!(points[1].notes, [Note::NOT_STARTED, unidentified]);
-    assert_eq!(points[2].notes, [election, unidentified]);
+    assert_eq!(points[1].notes, [Note::NOT_STARTED, bottleneck]);
+    assert_eq!(points[2].notes, [election, bottleneck]);
     assert!(points[0].y.median.abs() < 1e-9, "no throughput is drawn as none");
     assert_eq!(figure.origin().notes[&election], 1);
 }

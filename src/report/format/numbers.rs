@@ -78,11 +78,6 @@ pub fn number_text(value: f64) -> String {
     }
 }
 
-/// A share in whole percent: `95 %`.
-pub fn percent_text(share: f64) -> String {
-    format!("{:.0} %", 100.0 * share)
-}
-
 /// The number of decimals for all `values` of one panel: the greatest gets three significant digits,
 /// and the least at least two, unless it is smaller by several orders of magnitude.
 pub fn common_decimals(values: &[f64]) -> usize {

@@ -68,8 +68,8 @@ fn the_measured_link_of_a_host_is_a_limit_unless_the_run_has_exceeded_it() {
         (words(&result), bound_ops_per_s(&result).map(f64::round))
     };
     assert_eq!(judged(100.0), ("the leader's link", Some(763.0)));
-    assert_eq!(judged(1000.0), ("not identified", Some(7629.0)));
-    assert_eq!(judged(50.0), ("not identified", None));
+    assert_eq!(judged(1000.0), ("the round trips", Some(7629.0)));
+    assert_eq!(judged(50.0), ("the round trips", None));
 }
 
 #[test]

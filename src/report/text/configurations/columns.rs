@@ -65,8 +65,8 @@ impl<'a> Columns<'a> {
             self.other_operations(),
             self.reported_resources(),
             self.peak(),
-            self.same_route(),
             self.model(),
+            self.same_route(),
         ]
         .concat()
     }
@@ -372,23 +372,25 @@ impl<'a> Columns<'a> {
 
     /// The throughput beside its bound and its prediction.
     fn model(&self) -> Vec<ColumnDefinition> {
-        let meaning = "'share' is that of the bandwidth bound.";
         let share = |name, heading, is_main: bool, share: fn(&Point<'_>) -> Option<f64>| {
-            self.number(name, heading, |row| Some((100.0 * share(row.point)?).round()))
-                .terminal_if(is_main, Section::Throughput, "share")
-                .terminal_fields(self.fields(|row| fields::percent(share(row.point))))
-                .terminal_notes(Topic::Meaning, [meaning.to_owned()])
-                .priority(210)
+            let percent = |row: &Row<'_>| share(row.point).map(|share| (100.0 * share).round());
+            self.column(name, heading, |row| fields::exact(percent(row))).terminal_if(
+                is_main,
+                Section::Throughput,
+                "% bound",
+            )
         };
         // Under an offered load, the share only repeats that load.
         let is_closed = self.any(|point| point.parameters().offered_ops_per_s <= 0.0);
         vec![
             share("bound_percent", "% of bound", !self.compares_peaks && is_closed, |point| {
                 point.bound_share()
-            }),
+            })
+            .priority(210),
             share("peak_bound_percent", "peak % of bound", self.compares_peaks, |point| {
                 point.at_peak()?.bound_share()
-            }),
+            })
+            .priority(220),
             self.number("predicted_ops_per_s", "", |row| row.point.prediction()?.ops_per_s),
         ]
     }

@@ -3,7 +3,7 @@
 use crate::analysis::configurations::{DataSurvival, Row, Sites};
 use crate::comparisons::Ratio;
 use crate::format::table::Field;
-use crate::format::{Bounded, number_text, percent_text, ratio_number};
+use crate::format::{Bounded, number_text, ratio_number};
 use crate::points::{HarnessLimit, Peak};
 use crate::trials::Note;
 use distkv_experiment::quantity::RMW;
@@ -67,11 +67,6 @@ pub fn speedup(speedup: Option<Ratio>) -> Field {
 /// A ratio that people read as a factor: `2.93x`.
 pub fn factor(ratio: f64, bounded: Bounded) -> Field {
     Field::Named(ratio.into(), with_sign(bounded, format!("{}x", ratio_number(ratio))))
-}
-
-/// A share that people read in whole percent: `95 %`.
-pub fn percent(share: Option<f64>) -> Field {
-    share.map_or(Field::Empty, |share| Field::Named(share.into(), percent_text(share)))
 }
 
 /// A calculated number, which people read with all its digits.

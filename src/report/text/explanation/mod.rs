@@ -11,7 +11,7 @@ pub use forecast::forecast;
 pub use section::{Section, overview};
 
 use crate::format::table::TERMINAL_WIDTH;
-use crate::format::{number_text, percent_text, wrapped};
+use crate::format::{number_text, wrapped};
 
 /// The cell for a number that does not exist.
 const NONE: &str = "-";
@@ -21,7 +21,7 @@ fn number_cell(number: Option<f64>) -> String {
 }
 
 fn percent_cell(share: Option<f64>) -> String {
-    share.map_or_else(|| NONE.to_owned(), percent_text)
+    share.map_or_else(|| NONE.to_owned(), |share| format!("{:.0} %", 100.0 * share))
 }
 
 /// `text` in lines that fit a terminal.

@@ -54,15 +54,24 @@ impl<'a> Section<'a> {
             ["#", "system", "ops/s", "bound", "share", "model", "bottleneck", "bytes per byte"];
         let rows =
             entries.iter().map(|(number, entry)| (entry.group.as_str(), row(*number, entry)));
-        let trials: Vec<&Trial> =
-            entries.iter().map(|(_, entry)| entry.point.first_trial()).collect();
         let table = grouped_table(&headings, rows, &[0, 2, 3, 4, 5, 7]);
-        format!("{}\n{table}", paragraph(&self.heading(&trials)))
+        format!("{}\n{table}", paragraph(&self.heading()))
     }
 
-    fn heading(&self, trials: &[&Trial]) -> String {
-        let setup: Vec<String> = common_setup(trials).into_iter().map(|one| one.text).collect();
+    fn heading(&self) -> String {
+        let trials: Vec<&Trial> =
+            self.entries.iter().map(|entry| entry.point.first_trial()).collect();
         let are_peaks = trials.iter().all(|trial| trial.parameters().peak);
+        // The system has a column, and each peak has its own clients and records.
+        let is_shown = |key: &str| {
+            !["policy", "code"].contains(&key)
+                && !(are_peaks && ["peak", "clients", "records"].contains(&key))
+        };
+        let setup: Vec<String> = common_setup(&trials)
+            .into_iter()
+            .filter(|one| is_shown(&one.key))
+            .map(|one| one.text)
+            .collect();
         let is_simulated = trials.iter().all(|trial| trial.is_simulated());
         format!(
             "{} of {}{}: {}",

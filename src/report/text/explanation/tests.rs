@@ -34,10 +34,9 @@ fn a_section_lists_its_points_and_shows_the_processes_of_one() {
         let mut result = sample("x", 0, point, 900);
         let run = &mut result.phases[1];
         run.throughput_ops_per_s = 90.0;
-        run.nodes
-            .iter_mut()
-            .filter(|node| node.leader)
-            .for_each(|node| node.bytes_sent = leader_bytes);
+        for node in &mut run.nodes {
+            node.bytes_sent = if node.leader { leader_bytes } else { 0 };
+        }
         Trial::new(result)
     };
     let trials: Vec<Trial> = points().into_iter().map(trial).collect();
