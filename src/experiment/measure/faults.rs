@@ -100,7 +100,7 @@ impl<'a> FaultedTarget<'a> {
             });
             let end = self.tested.target().now();
             if let Some(outages) = &mut self.outages {
-                outages.injected(start, end);
+                outages.injected(start, end, is_done);
             }
             let elapsed = end.saturating_duration_since(self.from);
             let at_ms = u64::try_from(elapsed.as_millis()).unwrap_or(u64::MAX);

@@ -19,8 +19,8 @@ pub(super) struct Outages {
     waiting_since: Option<Instant>,
     /// The longest gap before the first fault.
     usual_gap: Duration,
-    /// The time of each fault so far, and the longest outage after it.
-    faults: Vec<(Instant, Duration)>,
+    /// The time of each fault so far, unless it was refused, and the longest outage after it.
+    faults: Vec<(Option<Instant>, Duration)>,
 }
 
 impl Outages {
@@ -40,14 +40,14 @@ impl Outages {
 
     /// Notes a fault whose injection has kept the generator busy from `start` to `end`. That time
     /// counts only within an outage that had already begun.
-    pub(super) fn injected(&mut self, start: Instant, end: Instant) {
+    pub(super) fn injected(&mut self, start: Instant, end: Instant, is_done: bool) {
         if let Some(since) = self.waiting_since
             && (self.faults.is_empty() || start.saturating_duration_since(since) < self.threshold())
         {
             self.end_gap(start);
             self.waiting_since = Some(end);
         }
-        self.faults.push((end, Duration::ZERO));
+        self.faults.push((is_done.then_some(end), Duration::ZERO));
     }
 
     /// Records the outages of a phase that has ended at `now`, if it had faults.
@@ -64,7 +64,8 @@ impl Outages {
     }
 
     /// Ends the present gap, and returns its length if it was an outage. That belongs to the last
-    /// fault before the gap became one.
+    /// fault before the gap became one, and to those that came too shortly before it to be told
+    /// apart.
     fn end_gap(&mut self, end: Instant) -> Option<Duration> {
         let since = self.waiting_since.take()?;
         let length = end.saturating_duration_since(since);
@@ -76,8 +77,13 @@ impl Outages {
         if length < threshold {
             return None;
         }
-        let (_, longest) = self.faults.iter_mut().rfind(|(at, _)| *at <= since + threshold)?;
-        *longest = length.max(*longest);
+        let last =
+            self.faults.iter().filter_map(|(at, _)| *at).rfind(|at| *at <= since + threshold)?;
+        for (at, longest) in &mut self.faults {
+            if at.is_some_and(|at| at <= last && last < at + OUTAGE_MIN) {
+                *longest = length.max(*longest);
+            }
+        }
         Some(length)
     }
 
@@ -98,8 +104,9 @@ mod tests {
         Fail,
         /// A fault whose injection takes so many milliseconds.
         Fault(u64),
+        Refused,
     }
-    use Step::{Fail, Fault, Submit, Succeed};
+    use Step::{Fail, Fault, Refused, Submit, Succeed};
 
     /// The outages of a phase of 5 s with these steps, and the length of one that has not ended.
     fn measured(steps: &[(u64, Step)]) -> (Vec<f64>, Option<f64>) {
@@ -119,13 +126,21 @@ mod tests {
                     outages.completed(&completion(ms, TargetOutcome::Done { version: None }))
                 }
                 Fail => outages.completed(&completion(ms, TargetOutcome::Timeout)),
-                Fault(busy_ms) => outages.injected(at(ms), at(ms + busy_ms)),
+                Fault(busy_ms) => outages.injected(at(ms), at(ms + busy_ms), true),
+                Refused => outages.injected(at(ms), at(ms), false),
             }
         }
         let mut noted = Measurement::default();
         outages.finish(at(5000), &mut noted);
         let unended = noted.numbers.get(quantity::UNENDED_OUTAGE_MS).copied();
         (noted.samples[quantity::OUTAGE_MS].clone(), unended)
+    }
+
+    #[test]
+    fn simultaneous_faults_share_an_outage_and_a_refused_one_has_none() {
+        let steps =
+            [(990, Submit), (1000, Fault(0)), (1000, Fault(0)), (1000, Refused), (1500, Succeed)];
+        assert_eq!(measured(&steps), (vec![500.0, 500.0, 0.0], None));
     }
 
     #[test]

@@ -119,6 +119,7 @@ impl Plan {
         let mut running = self.files.clone();
         running.retain(|file| {
             self.experiments.iter().any(|planned| planned.id == file.id && planned.repeats > 0)
+                || self.trials.iter().any(|trial| trial.experiment == file.id)
         });
         self.overrides.let_follow(&mut running);
         Ok(DefinedPoints::record(&self.out, &running, &self.request.profile, &self.trials)?)

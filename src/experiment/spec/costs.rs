@@ -22,7 +22,7 @@ impl Experiment {
     /// Takes the costs of its simulated `results` in place of the built-in ones, unless a result has
     /// these. So a folder goes on after a release with a new calibration. True if the costs have
     /// changed.
-    pub fn keep_costs_of<'a>(
+    pub(crate) fn keep_costs_of<'a>(
         &mut self,
         results: impl Iterator<Item = &'a TrialResult> + Clone,
     ) -> bool {

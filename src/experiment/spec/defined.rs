@@ -38,6 +38,12 @@ impl DefinedPoints {
         self.0.contains_key(id)
     }
 
+    /// Notes that the experiment `id` has the points with these `keys` under `profile`.
+    pub fn insert(&mut self, id: &str, profile: &str, keys: &BTreeSet<String>) {
+        let digests = keys.iter().map(|key| digest(key)).collect();
+        self.0.entry(id.to_owned()).or_default().insert(profile.to_owned(), digests);
+    }
+
     /// The first of `quick` and `paper` under which the experiment `id` has all points of `keys`.
     pub fn narrowest_profile(&self, id: &str, keys: &BTreeSet<&str>) -> Option<&'static str> {
         let profiles = self.0.get(id)?;

@@ -71,7 +71,7 @@ impl Experiment {
     }
 
     /// The distinct points. One that cannot be run is an error.
-    pub(crate) fn points(&self) -> Result<Vec<Parameters>, SpecError> {
+    pub fn points(&self) -> Result<Vec<Parameters>, SpecError> {
         let invalid = |reason: String| SpecError::Value { file: self.id.clone(), reason };
         let keyed = parallel::try_map(self.combinations()?, |table| {
             let point = self.point(table).map_err(|error| invalid(error.to_string()))?;

@@ -1,7 +1,9 @@
-//! Reads the names by which the definitions of versions up to 0.1.2 refer to systems and bounds.
+//! Reads the runs of versions up to 0.1.2: the points that count, and the names by which their
+//! definitions refer to systems and bounds.
 
 use crate::figures::bounds::BANDWIDTH_BOUND;
-use distkv_experiment::Experiment;
+use crate::trials::Trial;
+use distkv_experiment::{DefinedPoints, Experiment, PROFILES, parallel};
 
 /// The values of `of` and `over` in the built-in files of those versions, with what they select.
 const SYSTEMS: [(&str, &str); 5] = [
@@ -21,6 +23,43 @@ const BOUNDS: [(&str, &str); 4] = [
     ("3+2", "EC 3+2"),
     ("3+2 via any node", "EC 3+2, any-node writes"),
 ];
+
+/// Adds the points of the `experiments` to `defined`, where a run of 0.1.1 or 0.1.2 has not
+/// recorded them. Its folder may still hold the trials of an earlier sweep, or of a file that was
+/// edited before the last run.
+///
+/// Earlier versions had other defaults, and a workload file may have changed since. With those, and
+/// if no trial has a point of the experiment, all trials count.
+pub(super) fn add_points(
+    defined: &mut DefinedPoints,
+    experiments: &[Experiment],
+    trials: &[Trial],
+) {
+    let unrecorded = experiments.iter().filter(|experiment| !defined.has(&experiment.id));
+    let found = parallel::map(unrecorded, |experiment| {
+        let own = || trials.iter().filter(|trial| trial.experiment() == experiment.id);
+        if own().next().is_none() || !own().all(can_be_expanded_again) {
+            return None;
+        }
+        let profiles = PROFILES.map(|profile| (profile, experiment.points_under(profile)));
+        let is_defined =
+            |trial: &Trial| profiles.iter().any(|(_, keys)| keys.contains(trial.point_key()));
+        own().any(is_defined).then_some((&experiment.id, profiles))
+    });
+    for (id, profiles) in found.into_iter().flatten() {
+        for (profile, keys) in profiles {
+            defined.insert(id, profile, &keys);
+        }
+    }
+}
+
+fn can_be_expanded_again(trial: &Trial) -> bool {
+    let version = trial.result().provenance.crate_versions.get("distkv");
+    let parameters = trial.parameters();
+    version.is_some_and(|version| version != "0.1.0")
+        && parameters.workload_file.is_none()
+        && parameters.trace.is_none()
+}
 
 /// Makes the sentences of a run's copy of an `experiment` select the systems that they are about.
 /// Bounds get their default names, except for those that share one entry of the legend.
@@ -58,6 +97,25 @@ fn gives_name(experiment: &Experiment, name: &str) -> bool {
 #[cfg(test)]
 mod tests {
     use super::*;
+
+    #[test]
+    fn the_trials_of_an_earlier_definition_do_not_count() {
+        let earlier = Experiment::parse("x.toml", "id = 'x'\naxes.clients = [1, 2]").unwrap();
+        let last = Experiment::parse("x.toml", "id = 'x'\naxes.clients = [2]").unwrap();
+        let excluded = |version: &str| {
+            let trial = |point| {
+                let mut result = distkv_experiment::sample::sample("x", 0, point, 900);
+                result.provenance.crate_versions.insert("distkv".to_owned(), version.to_owned());
+                Trial::new(result)
+            };
+            let trials: Vec<Trial> = earlier.points().unwrap().into_iter().map(trial).collect();
+            let mut defined = DefinedPoints::default();
+            add_points(&mut defined, std::slice::from_ref(&last), &trials);
+            trials.iter().map(|trial| defined.excludes("x", trial.point_key())).collect::<Vec<_>>()
+        };
+        assert_eq!(excluded("0.1.2"), [true, false]);
+        assert_eq!(excluded("0.1.0"), [false, false]);
+    }
 
     fn migrated(names: &str) -> Experiment {
         let text = format!(

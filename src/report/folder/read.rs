@@ -1,7 +1,7 @@
 //! Reads the folder of a run. Its trials describe themselves, and the run has recorded which of them
 //! count, so experiment files only contribute figures, sentences and predictions.
 
-use super::{Definitions, FolderError, RunFolder};
+use super::{Definitions, FolderError, RunFolder, older_runs};
 use crate::format::trials_text;
 use crate::model::{RunState, option_value};
 use crate::trials::Trial;
@@ -30,13 +30,15 @@ impl<'a> RunFolder<'a> {
         is_wanted: impl Fn(&TrialResult) -> bool,
         notice: &'a dyn Fn(&str),
     ) -> Result<Self, FolderError> {
-        let defined = DefinedPoints::read(dir)?;
-        let trials = current_trials(dir, &defined, &is_wanted, notice)?;
+        let mut defined = DefinedPoints::read(dir)?;
+        let mut trials = current_trials(dir, &defined, &is_wanted, notice)?;
         let set_aside = read_trials(&dir.join(SET_ASIDE), &is_wanted, notice)?;
         note_unknown_policies(&trials, notice);
         let overrides = Overrides::read(dir)?;
         let mut definitions = Definitions::for_run(dir, given, &trials, notice)?;
         overrides.let_follow(&mut definitions.experiments);
+        older_runs::add_points(&mut defined, &definitions.experiments, &trials);
+        remove_other_points(&mut trials, &defined, notice);
         let efforts = Efforts::read(dir)?;
         let mut folder =
             Self { dir, definitions, overrides, efforts, defined, trials, set_aside, notice };

@@ -130,6 +130,7 @@ impl<'a> ExperimentReport<'a> {
         environment::trial_counts(self.trial_count, self.invalid_count, self.repeated_count)
     }
 }
+use std::collections::BTreeSet;
 
 /// Those of `experiments` that have trials, in their order.
 pub(super) fn measured<'r, 'a>(
@@ -206,12 +207,15 @@ fn narrowest_profile(
     if points.is_empty() {
         return Some(PROFILES[0]);
     }
+    let measured: BTreeSet<&str> =
+        points.iter().map(|point| point.first_trial().point_key()).collect();
     if !run.defined.has(&experiment.id) {
-        // Older runs have recorded only the profile that was given. The last one is the widest.
-        let given =
-            run.state.option(&experiment.id, "--profile").filter(|_| !experiment.is_undefined)?;
-        return PROFILES.into_iter().find(|name| *name == given).or(PROFILES.last().copied());
+        // The oldest runs have not recorded their points.
+        let has_all = |profile: &&str| {
+            let keys = experiment.points_under(profile);
+            !experiment.is_undefined && measured.iter().all(|key| keys.contains(*key))
+        };
+        return PROFILES.into_iter().find(has_all);
     }
-    let measured = points.iter().map(|point| point.first_trial().point_key()).collect();
     run.defined.narrowest_profile(&experiment.id, &measured)
 }

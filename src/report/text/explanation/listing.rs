@@ -26,7 +26,7 @@ pub(super) fn entries<T>(points: Vec<(T, &Parameters)>) -> Vec<Entry<T>> {
         let (variant, mut conditions): (Vec<Condition>, Vec<Condition>) =
             name.conditions.into_iter().partition(|one| Parameters::is_compared(&one.key));
         // The clients follow from the other conditions, and a peak has its own.
-        conditions.retain(|one| one.key != "clients" || !parameters.peak);
+        conditions.retain(|one| one.key != if parameters.peak { "clients" } else { "peak" });
         conditions.sort_by_key(|one| ["clients", "peak"].contains(&one.key.as_str()));
         let variant = variant.iter().filter(|one| defaults.get(&one.key) != Some(&one.value));
         let system = joined(std::iter::once(&name.system).chain(variant.map(|one| &one.text)));
