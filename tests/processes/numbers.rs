@@ -124,3 +124,29 @@ fn the_thesis_stands_beside_our_points_with_its_credit() {
     );
     assert!(folder.read("r/figures/chapter-thesis.tex").contains("commit bd22625"));
 }
+
+#[test]
+fn a_sweep_is_predicted_before_it_runs_and_explained_afterwards() {
+    let folder = Folder::with("empty", "");
+    let sweep = format!("{SWEEP} --rate 50mbit --clients 8 --set records=8");
+    // 50 Mbit/s carry 95.4 values of 64 KiB per second, and the leader sends each four times.
+    let has_row = |said: &str| {
+        let mut rows = said.lines().filter(|line| line.contains("Replication (5x)"));
+        rows.any(|row| row.contains(" 23.8 ") && row.contains("leader's link, out"))
+    };
+    let said = folder.run(&format!("{sweep} --dry-run"), 0);
+    assert!(has_row(&said) && !said.contains("Warning"), "{said}");
+    assert!(folder.run(&sweep, 0).contains("% bound"));
+    let said = folder.run("explain r", 0);
+    assert!(has_row(&said), "{said}");
+    let said = folder.run("explain r sweep --point 2", 0);
+    assert!(said.contains("leader ") && said.contains("needs 5 of the 5"), "{said}");
+    assert!(folder.run("explain r --point 3", 1).contains("the numbers 1 to 2"));
+    assert!(folder.run("explain r other", 1).contains("choose one of sweep"));
+    let results: serde_json::Value = serde_json::from_str(&folder.read("r/results.json")).unwrap();
+    for point in results["points"].as_array().unwrap() {
+        assert_eq!(point["bottleneck"], point["prediction"]["bottleneck"]);
+        assert_eq!(point["bottleneck"]["direction"], "out");
+        assert!((0.85..1.03).contains(&point["bound_share"].as_f64().unwrap()), "{point}");
+    }
+}

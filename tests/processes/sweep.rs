@@ -112,8 +112,8 @@ fn an_id_and_an_axis_are_an_experiment_and_set_adds_another_axis() {
         0,
     );
     let column = |name| folder.column("r/figures/x-p99.csv", name);
-    assert_eq!(column("code"), ["2+1", "3+2", "2+1", "3+2"]);
-    assert_eq!(column("loss_percent"), ["0", "0", "1", "1"]);
+    assert_eq!(column("code"), ["2+1", "2+1", "3+2", "3+2"]);
+    assert_eq!(column("loss_percent"), ["0", "1", "0", "1"]);
 }
 
 #[test]

@@ -1,5 +1,6 @@
 //! The utilisation of links, as the counters of a run show it.
 
+use super::cost::CostModel;
 use super::quantity;
 use super::result::{NodeResources, PhaseResult};
 use super::trial::Parameters;
@@ -111,7 +112,11 @@ pub(crate) fn link_use(trial: &Parameters, run: &PhaseResult) -> Option<(f64, Bu
         let bytes = busiest_bytes(trial, run)?;
         return Some((link_share(bytes, trial.rate_mbit, run), BusiestLinks::Shared));
     }
-    let links: Vec<NodeLink> = linked(run).filter_map(|node| node_link(trial, run, node)).collect();
+    // A slow follower that no write waits for falls behind, and limits nothing.
+    let needed_share = CostModel::new(trial).map_or(0.0, |model| model.needed_rate_share());
+    let needed = linked(run)
+        .filter(|node| node.leader || trial.rate_share(node.node as usize) >= needed_share);
+    let links: Vec<NodeLink> = needed.filter_map(|node| node_link(trial, run, node)).collect();
     Some((links.iter().map(|link| link.busier()).reduce(f64::max)?, BusiestLinks::among(&links)))
 }
 

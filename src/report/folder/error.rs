@@ -35,7 +35,7 @@ pub enum FolderError {
     UnreadableVerdicts { run: PathBuf, source: std::io::Error },
     #[error("{file}: {source}")]
     Benchmark { file: PathBuf, source: BenchFileError },
-    #[error("{dir}: no results; run 'distkv reproduce --out DIR' first, or pass --results DIR")]
+    #[error("{dir}: no results; run 'distkv reproduce --out DIR' first, or name another directory")]
     NoResults { dir: PathBuf },
     #[error("{dir}: its last run has no results yet; repeat that command to resume it")]
     OnlySuperseded { dir: PathBuf },

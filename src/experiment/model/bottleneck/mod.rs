@@ -23,6 +23,8 @@ use std::fmt;
 
 /// The words with which the key of an identified bottleneck begins.
 pub const LIMITED_BY: &str = "limited by ";
+/// The utilisation of a link that cannot carry its offered load.
+const OVERLOADED: f64 = 0.98;
 /// Cores and a disk that work in turn are saturated if their utilisations add up to this.
 const ALTERNATING: f64 = 0.9;
 
@@ -66,7 +68,8 @@ impl Bottleneck {
         let is_served = trial.kind == TrialKind::Cluster
             && offered > 0.0
             && !fell_behind(offered, run.seconds, run.operations);
-        if is_served {
+        // A short run may not show that the queue at a full link is growing.
+        if is_served && links.is_none_or(|(share, _)| share < OVERLOADED) {
             return Some(Self::OfferedLoad);
         }
         if let Some((FULL.., links)) = links {

@@ -4,6 +4,7 @@ use super::{measured_links, saturation};
 use crate::model::result::TrialResult;
 use crate::model::utilisation::{linked, node_link, wire_bytes};
 use distkv_bench::Phase;
+use distkv_core::netem::LinkModel;
 
 /// The use of a process's link, CPU and disk.
 #[derive(Clone, Debug, PartialEq)]
@@ -38,11 +39,17 @@ pub fn process_uses(result: &TrialResult) -> Vec<ProcessUse> {
     for process in &run.nodes {
         let node = linked(run).find(|node| std::ptr::eq(*node, process));
         let link = node.and_then(|node| node_link(&trial, run, node));
+        // The counters also cover what was still queued when the run ended.
+        let limit = trial.rate_mbit * 125e3 * trial.rate_share(process.node as usize);
+        let is_limited = limit > 0.0 && trial.links != LinkModel::Egress;
+        let rate = |bytes: f64| {
+            if is_limited { limit.min(bytes / run.seconds) } else { bytes / run.seconds }
+        };
         uses.push(ProcessUse {
             role: process.role.clone(),
             number: process.node,
             is_leader: process.leader,
-            bytes_per_s: node.map(|node| wire_bytes(&trial, run, node).map(|b| b / run.seconds)),
+            bytes_per_s: node.map(|node| wire_bytes(&trial, run, node).map(rate)),
             link_shares: link.map(|link| [link.outbound, link.inbound]),
             cores: process.cpu_seconds / run.seconds,
             written_bytes_per_s: process.bytes_written as f64 / run.seconds,

@@ -1,3 +1,5 @@
+//! The bottlenecks of trials with made-up counters.
+
 use super::*;
 use crate::model::facts::{HostFacts, LinkFacts};
 use crate::model::quantity;
@@ -143,4 +145,34 @@ fn the_busiest_links_have_a_place_and_a_direction() {
     assert_eq!(named(&[[1.0, 0.8], [0.0, 0.85]]), "leader's link, out");
     assert_eq!(named(&[[0.5, 0.4], [0.0, 0.95]]), "follower's link, in");
     assert_eq!(named(&[[0.9, 0.95], [0.9, 0.9], [0.0, 0.3]]), "2 nodes' links, both");
+}
+
+#[test]
+fn a_slow_follower_is_named_only_if_writes_must_wait_for_it() {
+    let judged = |policy: &str, code: &str| {
+        let trial = Parameters {
+            policy: policy.to_owned(),
+            code: code.to_owned(),
+            clients: 64,
+            rate_mbit: 100.0,
+            links: LinkModel::Duplex,
+            node_rate_shares: vec![1.0, 1.0, 1.0, 0.1, 1.0],
+            ..Parameters::default()
+        };
+        limit_of(trial, 20, &[], 1_250_000)
+    };
+    assert_eq!(judged("craft", "3+2"), "a follower's link");
+    assert_eq!(judged("replicate", "1+4"), "not identified");
+}
+
+#[test]
+fn a_full_link_is_named_even_if_a_short_run_has_served_its_offered_load() {
+    let offered = Parameters {
+        offered_ops_per_s: 100.0,
+        rate_mbit: 100.0,
+        links: LinkModel::Duplex,
+        ..Parameters::default()
+    };
+    assert_eq!(limit_of(offered.clone(), 100, &[], 11_000_000), "the offered load");
+    assert_eq!(limit_of(offered, 100, &[], 12_500_000), "a follower's link");
 }

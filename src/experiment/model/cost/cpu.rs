@@ -13,12 +13,16 @@ pub fn cpu_ops_per_s(trial: &Parameters, cores: usize) -> Option<f64> {
     let traffic = model.traffic(requests, Counting::Prediction);
     // A node wakes for a request and for its answer, and syncs. Concurrent clients share that.
     let round_us = 2.0 * costs.turn_us + requests.puts.ceil() * costs.sync_cpu_us;
+    // The calibration has no cost for a request at a node, so it counts as much as at the generator.
+    let reads = requests.reads() / spread.running() as f64;
+    let requests_us = costs.operation_us * (requests.puts + reads);
     let stored_parts = std::iter::once(spread.share).chain(spread.parts());
     let nodes_us = traffic.nodes.iter().zip(stored_parts).map(|(node, part)| {
         let disk_bytes = requests.puts * part * model.mix.stored_bytes;
         (costs.network_byte_ns * (node.sent + node.received) + costs.disk_byte_ns * disk_bytes)
             / 1e3
             + costs.datagram_us * traffic.datagrams * node.sent / traffic.bytes
+            + requests_us
             + round_us / trial.sessions() as f64
     });
     let values = requests.puts + model.mix.values_read();

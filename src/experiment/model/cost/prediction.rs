@@ -49,8 +49,11 @@ impl Prediction {
             let seconds = model.idle_seconds(requests, Counting::Prediction);
             (share > 0.0 && seconds > 0.0).then_some(1e3 * seconds)
         };
+        // An adaptive policy sends further shards to avoid waiting for distant nodes.
+        let spread = model.spread;
+        let awaited = if model.has_distances() { spread.fewest_awaited } else { spread.awaited };
         Some(Self {
-            quorum: model.spread.awaited + 1,
+            quorum: awaited + 1,
             bound_ops_per_s: per_second(model.least_seconds(requests)),
             ops_per_s,
             bottleneck,

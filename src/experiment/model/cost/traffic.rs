@@ -87,6 +87,25 @@ impl CostModel<'_> {
         self.busiest_seconds(&ledger.balanced(), Counting::Prediction)
     }
 
+    /// The share of the bandwidth that the slowest node of the fastest quorum has; 0 if all nodes
+    /// have the same.
+    pub(crate) fn needed_rate_share(&self) -> f64 {
+        self.quorum_rate_shares().last().copied().unwrap_or(0.0)
+    }
+
+    /// The shares of the bandwidth in the fastest quorum, from the highest down; empty if all nodes
+    /// have the same.
+    fn quorum_rate_shares(&self) -> Vec<f64> {
+        if self.trial.node_rate_shares.is_empty() {
+            return Vec::new();
+        }
+        let running = self.trial.running_nodes();
+        let mut shares: Vec<f64> = running.map(|node| self.trial.rate_share(node.into())).collect();
+        shares.sort_by(|one, other| other.total_cmp(one));
+        shares.truncate(self.spread.fewest_awaited + 1);
+        shares
+    }
+
     /// The number of requests that wait at the leader together, if the `share` of the clients send
     /// them. The clients of a closed loop are spread over the four hops of a request.
     fn waiting_together(&self, share: f64) -> f64 {
@@ -108,13 +127,8 @@ impl CostModel<'_> {
         traffic: &Traffic,
         counting: Counting,
     ) -> impl Iterator<Item = [f64; 2]> {
-        let mut rate_shares = Vec::new();
-        if counting == Counting::Prediction && !self.trial.node_rate_shares.is_empty() {
-            let running = self.trial.running_nodes();
-            rate_shares.extend(running.map(|node| self.trial.rate_share(node.into())));
-            rate_shares.sort_by(|one, other| other.total_cmp(one));
-            rate_shares.truncate(self.spread.fewest_awaited + 1);
-        }
+        let rate_shares =
+            if counting == Counting::Bound { Vec::new() } else { self.quorum_rate_shares() };
         traffic.nodes.iter().enumerate().map(move |(place, node)| {
             let received = if self.trial.links == LinkModel::Egress { 0.0 } else { node.received };
             let rate_share = rate_shares.get(place).unwrap_or(&1.0);

@@ -30,7 +30,7 @@ pub fn forecast(points: &[&Parameters], cores: Option<usize>) -> String {
         .filter_map(|entry| Some((entry.group.as_str(), entry.point.as_ref()?.row(&entry.system))));
     let mut text = format!("\nPredicted:\n{}\n", grouped_table(&headings, rows, &[1, 2, 3, 5, 6]));
     text += &paragraph(
-        "These numbers count only the network. The latencies are those of a light load.",
+        "These numbers count only bandwidth and delay. The latencies are those of a light load.",
     );
     let forecasts = entries.iter().filter_map(|entry| entry.point.as_ref());
     let count = forecasts.filter(|forecast| forecast.is_cpu_bound).count();

@@ -56,7 +56,7 @@ fn row(process: &ProcessUse) -> [String; 9] {
         mbit(1),
         link(1),
         percent_cell(Some(process.cores)),
-        number_text(process.written_bytes_per_s / 1e6),
+        format!("{:.2}", process.written_bytes_per_s / 1e6),
         format!("{:.0}", process.syncs_per_s),
         percent_cell(process.sync_share),
     ]

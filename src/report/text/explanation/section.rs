@@ -37,10 +37,14 @@ impl<'a> Section<'a> {
     /// A row for each point.
     pub fn table(&self) -> String {
         let numbered: Vec<_> = (1..).zip(&self.entries).collect();
-        let legend = "The bound counts only payload and round trips, and the share is that of the \
-            bound. The model adds headers and cache misses, but not the CPU or the disks. The bytes \
-            are those on the busiest link. --point N shows the nodes of a row.";
-        format!("{}\n{}", self.rows(&numbered), paragraph(legend))
+        let mut legend = "The bound counts only payload and round trips, and the share is that of \
+            the bound. The model adds headers and cache misses, but not the CPU or the disks. The \
+            bytes are those on the busiest link. --point N shows the nodes of a row."
+            .to_owned();
+        if self.entries.iter().any(|entry| !entry.point.parameters().faults.is_empty()) {
+            legend += " Faults change the conditions, so their points have none of these.";
+        }
+        format!("{}\n{}", self.rows(&numbered), paragraph(&legend))
     }
 
     /// The row of the point `number`, with the resources of its processes and its prediction.

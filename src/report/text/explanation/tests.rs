@@ -1,3 +1,5 @@
+//! The wording of explanations and forecasts.
+
 use super::*;
 use crate::points::PointTable;
 use crate::trials::Trial;
