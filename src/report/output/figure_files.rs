@@ -14,12 +14,15 @@ use std::path::Path;
 /// Writes the files of each figure into `dir`.
 pub fn write(dir: &Path, figures: &[Figure], theme: &Theme) -> Result<(), FigureError> {
     create_dir(dir)?;
-    parallel::try_map(figures, |figure| write_one(dir, figure, theme))?;
+    let drawings = parallel::try_map(figures, |figure| draw(theme, figure, figure.style.bare))?;
+    // The list of generated files is in the order of writing, which must not vary.
+    for (figure, drawing) in figures.iter().zip(&drawings) {
+        write_one(dir, figure, drawing)?;
+    }
     Ok(())
 }
 
-fn write_one(dir: &Path, figure: &Figure, theme: &Theme) -> Result<(), FigureError> {
-    let drawing = draw(theme, figure, figure.style.bare)?;
+fn write_one(dir: &Path, figure: &Figure, drawing: &Drawing) -> Result<(), FigureError> {
     let path = |extension: &str| dir.join(format!("{}.{extension}", figure.id));
     write_generated(&path("svg"), drawing.svg.as_bytes())?;
     write_generated(&path("png"), &drawing.png)?;

@@ -63,26 +63,29 @@ pub fn write_figures<'a>(
     let mut narrow_theme = theme.clone();
     narrow_theme.width_cm = Some(NARROW_WIDTH_CM);
     let figures: Vec<&Figure> = figures.into_iter().collect();
-    parallel::try_map(figures, |figure| -> Result<(), FigureError> {
-        let name = format!("{}.pdf", figure.id);
+    let name = |figure: &Figure| format!("{}.pdf", figure.id);
+    let pdfs = parallel::try_map(&figures, |figure| -> Result<_, FigureError> {
         let pdf = match drawn {
             Some(folder) if figure.style.bare => {
-                let path = folder.join(&name);
+                let path = folder.join(name(figure));
                 std::fs::read(&path).map_err(|source| ResultError::Io { path, source })?
             }
             Some(_) | None => {
                 theme.draw_bare_pdf(figure).map_err(|error| FigureError::draw(&figure.id, error))?
             }
         };
-        write_generated(&dir.join(&name), &pdf)?;
-        if let Some(file) = table_path(figure) {
-            write_generated(&dir.join(file), latex_table(figure).as_bytes())?;
-        }
         let is_wide = theme.width_cm.is_none() && figure.style.width == Width::Text;
         // If the narrow sheet has no room for the figure, LaTeX reduces the wide one.
         let narrow = if is_wide { narrow_theme.draw_bare_pdf(figure).ok() } else { None };
-        Ok(write_narrow(&dir.join("narrow"), &name, narrow.as_deref())?)
+        Ok((pdf, narrow))
     })?;
+    for (figure, (pdf, narrow)) in figures.into_iter().zip(pdfs) {
+        write_generated(&dir.join(name(figure)), &pdf)?;
+        if let Some(file) = table_path(figure) {
+            write_generated(&dir.join(file), latex_table(figure).as_bytes())?;
+        }
+        write_narrow(&dir.join("narrow"), &name(figure), narrow.as_deref())?;
+    }
     Ok(())
 }
 
