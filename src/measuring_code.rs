@@ -11,13 +11,14 @@ use std::path::Path;
 use xxhash_rust::xxh3::xxh3_64;
 
 /// Files and directories that are built in, but have no effect on a trial with given parameters.
-const OMITTED: [&str; 27] = [
+const OMITTED: [&str; 28] = [
     "Cargo.lock",
     "experiments",
     "scripts",
     "src/bench/output/layout.rs",
     "src/build_info.rs",
     "src/cli",
+    "src/experiment/language",
     "src/experiment/model/bottleneck",
     "src/experiment/model/cost/cpu.rs",
     "src/experiment/model/cost/latency.rs",

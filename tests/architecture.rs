@@ -28,6 +28,7 @@ const BENCH: Layers = &[
     &["engine"],
 ];
 const EXPERIMENT: Layers = &[
+    &["language"],
     &["model"],
     &["results", "machine"],
     &["spec", "hosts"],

@@ -2,18 +2,20 @@
 //!
 //! The source directories follow the stages of a run, and each depends only on earlier ones:
 //!
-//! 1. `model`: parameters, results and statistics.
-//! 2. `results` and `machine`: the files of a run, and the machine that it runs on.
-//! 3. `spec` and `hosts`: the expansion of experiment files into trials, and remote machines.
-//! 4. `systems`: the systems under test.
-//! 5. `measure`: the measurement of one trial, behind the trait [`TrialLauncher`].
-//! 6. `run`: the execution of many trials, from a [`Request`] to a [`Plan`] and its results.
+//! 1. [`language`]: the catalogue of all text for readers.
+//! 2. `model`: parameters, results and statistics.
+//! 3. `results` and `machine`: the files of a run, and the machine that it runs on.
+//! 4. `spec` and `hosts`: the expansion of experiment files into trials, and remote machines.
+//! 5. `systems`: the systems under test.
+//! 6. `measure`: the measurement of one trial, behind the trait [`TrialLauncher`].
+//! 7. `run`: the execution of many trials, from a [`Request`] to a [`Plan`] and its results.
 //!
 //! The report crate, which depends on this one, draws the figures.
 #![allow(clippy::disallowed_methods, clippy::disallowed_types)]
 #![cfg_attr(test, allow(clippy::unwrap_used, clippy::cast_possible_truncation))]
 
 mod hosts;
+pub mod language;
 mod machine;
 mod measure;
 mod model;

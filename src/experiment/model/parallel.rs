@@ -1,7 +1,9 @@
 //! Spreads independent work over the available cores.
 //!
-//! No thread outlives a call, so none is left beside the trials of a run.
+//! No thread outlives a call, so none is left beside the trials of a run. All threads use the
+//! caller's catalogue of text.
 
+use crate::language::Catalogue;
 use std::cell::Cell;
 use std::num::NonZero;
 use std::sync::{LazyLock, Mutex, PoisonError};
@@ -22,7 +24,9 @@ pub fn map<T, R: Send>(
     let threads = (*CORES).min(items.size_hint().1.unwrap_or(usize::MAX)).min(THREADS_MAX);
     let queue = Mutex::new(items);
     let next = || queue.lock().unwrap_or_else(PoisonError::into_inner).next();
+    let catalogue = Catalogue::current();
     let drain = || -> Vec<(usize, R)> {
+        let _scope = catalogue.clone().enter();
         IS_WORKER.set(threads > 1);
         let done = std::iter::from_fn(next).map(|(index, item)| (index, work(item))).collect();
         IS_WORKER.set(false);
