@@ -5,6 +5,7 @@
 //! quantity includes its unit.
 
 pub use super::metric::table::names::*;
+use crate::text;
 pub use distkv_core::resources::NODE;
 use std::fmt;
 
@@ -80,28 +81,28 @@ pub enum Unit {
 
 impl Unit {
     /// Returns the symbol that figures show for the unit, which is empty for a plain count.
-    pub const fn symbol(self) -> &'static str {
-        match self {
-            Self::Count => "",
-            Self::Share => "0 to 1",
-            Self::Times => "x",
-            Self::Percent => "%",
-            Self::PercentOfBytes => "% of bytes",
-            Self::Bytes => "B",
-            Self::PerByte => "B/B",
-            Self::GigabytesPerSecond => "GB/s",
-            Self::Microseconds => "\u{b5}s",
-            Self::MicrosecondsPerOperation => "\u{b5}s/op",
-            Self::Milliseconds => "ms",
-            Self::Seconds => "s",
-            Self::OperationsPerSecond => "ops/s",
-            Self::PerOperation => "per op",
-        }
+    pub fn symbol(self) -> String {
+        text!(match self {
+            Self::Count => return String::new(),
+            Self::Share => "unit-share",
+            Self::Times => "unit-times",
+            Self::Percent => "unit-percent",
+            Self::PercentOfBytes => "unit-percent-of-bytes",
+            Self::Bytes => "unit-bytes",
+            Self::PerByte => "unit-per-byte",
+            Self::GigabytesPerSecond => "unit-gigabytes-per-second",
+            Self::Microseconds => "unit-microseconds",
+            Self::MicrosecondsPerOperation => "unit-microseconds-per-operation",
+            Self::Milliseconds => "unit-milliseconds",
+            Self::Seconds => "unit-seconds",
+            Self::OperationsPerSecond => "unit-operations-per-second",
+            Self::PerOperation => "unit-per-operation",
+        })
     }
 }
 
 impl fmt::Display for Unit {
     fn fmt(&self, f: &mut fmt::Formatter<'_>) -> fmt::Result {
-        f.write_str(self.symbol())
+        f.write_str(&self.symbol())
     }
 }

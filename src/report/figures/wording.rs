@@ -137,6 +137,6 @@ pub fn replaceable_texts(figure: &Figure) -> Vec<String> {
 /// The name of a quantity, alone and with each unit that its axis may have.
 fn axis_labels(Quantity { name, unit }: &Quantity) -> Vec<String> {
     let mut labels = vec![name.clone(), with_unit(name, *unit)];
-    labels.extend(LargerUnit::all(*unit).map(|larger| format!("{name} ({})", larger.symbol)));
+    labels.extend(LargerUnit::all(*unit).map(|larger| larger.label(name)));
     labels
 }

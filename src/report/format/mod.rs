@@ -6,7 +6,7 @@ pub mod table;
 mod words;
 
 pub use numbers::{
-    Bounded, LargerUnit, amount_text, common_decimals, factor_text, number_text, ratio_decimals,
-    ratio_number, ratio_text, unit_symbol, with_unit,
+    Bounded, LargerUnit, amount_text, common_decimals, factor_text, fixed_text, number_text,
+    ratio_decimals, ratio_number, ratio_text, unit_symbol, with_unit,
 };
-pub use words::{capitalised, listed, trials_text, wrapped};
+pub use words::{alternatives, capitalised, listed, trials_text, wrapped};

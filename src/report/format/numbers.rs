@@ -1,7 +1,9 @@
-//! Numbers, units and ratios as text.
+//! Numbers, units and ratios as text, with the decimal mark and the symbols of the catalogue.
 
+use distkv_experiment::language::decimal;
 use distkv_experiment::quantity::Unit;
 use distkv_experiment::stats::Estimate;
+use distkv_experiment::text;
 
 /// Whether a number is exact, or only a bound on the true value.
 #[derive(Clone, Copy, Debug, Default, PartialEq, Eq)]
@@ -37,7 +39,8 @@ impl Bounded {
 pub struct LargerUnit {
     base: Unit,
     pub factor: f64,
-    pub symbol: &'static str,
+    /// The entry of its symbol in the catalogue.
+    entry: &'static str,
 }
 
 impl LargerUnit {
@@ -50,22 +53,32 @@ impl LargerUnit {
     pub fn for_amount(unit: Unit, amount: f64) -> Option<Self> {
         Self::all(unit).find(|larger| amount >= 1.5 * larger.factor)
     }
+
+    pub fn symbol(self) -> String {
+        text!(self.entry)
+    }
+
+    /// Appends the unit to a label.
+    pub fn label(self, what: &str) -> String {
+        text!("label-with-unit", label = what, unit = self.symbol())
+    }
 }
 
 const LARGER_UNITS: [LargerUnit; 5] = [
-    LargerUnit { base: Unit::Bytes, factor: 1e9, symbol: "GB" },
-    LargerUnit { base: Unit::Bytes, factor: 1e6, symbol: "MB" },
-    LargerUnit { base: Unit::Bytes, factor: 1e3, symbol: "kB" },
-    LargerUnit { base: Unit::Microseconds, factor: 1e6, symbol: "s" },
-    LargerUnit { base: Unit::Microseconds, factor: 1e3, symbol: "ms" },
+    LargerUnit { base: Unit::Bytes, factor: 1e9, entry: "unit-gigabytes" },
+    LargerUnit { base: Unit::Bytes, factor: 1e6, entry: "unit-megabytes" },
+    LargerUnit { base: Unit::Bytes, factor: 1e3, entry: "unit-kilobytes" },
+    LargerUnit { base: Unit::Microseconds, factor: 1e6, entry: "unit-seconds" },
+    LargerUnit { base: Unit::Microseconds, factor: 1e3, entry: "unit-milliseconds" },
 ];
 
 /// Formats a number with about three significant digits. NaN is formatted as `unknown`.
 pub fn number_text(value: f64) -> String {
     let size = value.abs();
     if value.is_nan() {
-        "unknown".to_owned()
-    } else if size >= 100.0 || size == 0.0 {
+        return text!("number-unknown");
+    }
+    decimal(if size >= 100.0 || size == 0.0 {
         format!("{value:.0}")
     } else if size >= 10.0 {
         format!("{value:.1}")
@@ -75,7 +88,12 @@ pub fn number_text(value: f64) -> String {
         format!("{value:.3}")
     } else {
         format!("{value:.2e}")
-    }
+    })
+}
+
+/// Formats a number with this many decimals.
+pub fn fixed_text(value: f64, decimals: usize) -> String {
+    decimal(format!("{value:.decimals$}"))
 }
 
 /// The number of decimals for all `values` of one panel: the greatest gets three significant digits,
@@ -103,15 +121,16 @@ const MAX_DECIMALS: i32 = 8;
 
 /// An amount with its unit, or with a larger one.
 pub fn amount_text(amount: f64, unit: Unit) -> String {
-    match LargerUnit::for_amount(unit, amount) {
-        Some(larger) => format!("{} {}", number_text(amount / larger.factor), larger.symbol),
-        None if matches!(unit, Unit::Share | Unit::Count) => number_text(amount),
-        None => format!("{} {unit}", number_text(amount)),
-    }
+    let (amount, unit) = match LargerUnit::for_amount(unit, amount) {
+        Some(larger) => (amount / larger.factor, larger.symbol()),
+        None if matches!(unit, Unit::Share | Unit::Count) => return number_text(amount),
+        None => (amount, unit.symbol()),
+    };
+    text!("amount", number = number_text(amount), unit = unit)
 }
 
 /// The symbol of a unit, unless the name of a metric implies it.
-pub fn unit_symbol(unit: Unit) -> Option<&'static str> {
+pub fn unit_symbol(unit: Unit) -> Option<String> {
     if matches!(unit, Unit::Count | Unit::PerByte | Unit::Times) {
         return None;
     }
@@ -122,36 +141,40 @@ pub fn unit_symbol(unit: Unit) -> Option<&'static str> {
 /// label implies them.
 pub fn with_unit(what: &str, unit: Unit) -> String {
     match unit_symbol(unit) {
-        Some(symbol) => format!("{what} ({symbol})"),
+        Some(symbol) => text!("label-with-unit", label = what, unit = symbol),
         None => what.to_owned(),
     }
 }
 
 /// A ratio for a table: with two decimals, or below 0.1 as [`number_text`] writes it.
 pub fn ratio_number(ratio: f64) -> String {
-    if ratio.abs() >= 0.1 { format!("{ratio:.2}") } else { number_text(ratio) }
+    if ratio.abs() >= 0.1 { fixed_text(ratio, 2) } else { number_text(ratio) }
 }
 
 /// Formats a ratio, for example as `2.10x (1.90-2.30)` or `2.10x (one trial)`.
 pub fn ratio_text(ratio: &Estimate) -> String {
-    let value = ratio_number(ratio.value());
+    let value = text!("factor", number = ratio_number(ratio.value()));
     match ratio.low.zip(ratio.high) {
-        Some((low, high)) => format!("{value}x ({}-{})", ratio_number(low), ratio_number(high)),
-        None if ratio.trials > 1 => format!("{value}x (too few pairs)"),
-        None => format!("{value}x (one trial)"),
+        Some((low, high)) => {
+            let interval = text!("range-short", low = ratio_number(low), high = ratio_number(high));
+            text!("with-interval", value = value, interval = interval)
+        }
+        None if ratio.trials > 1 => text!("ratio-of-few-pairs", ratio = value),
+        None => text!("ratio-of-one-trial", ratio = value),
     }
 }
 
-/// A ratio for a sentence: with two significant digits, and three near 1.
+/// A ratio for a sentence: with two significant digits, and three near 1. The entry `factor` adds
+/// the `x`.
 pub fn factor_text(ratio: f64) -> String {
     match ratio.abs() {
         0.0 => "0".to_owned(),
-        f64::INFINITY => "infinitely many".to_owned(),
-        0.000_001..0.001 => format!("{ratio:.*}", common_decimals(&[10.0 * ratio])),
+        f64::INFINITY => text!("number-infinite"),
+        0.000_001..0.001 => fixed_text(ratio, common_decimals(&[10.0 * ratio])),
         ..0.1 => number_text(ratio),
-        ..1.195 => format!("{ratio:.2}"),
-        ..9.95 => format!("{ratio:.1}"),
-        _ => format!("{ratio:.0}"),
+        ..1.195 => fixed_text(ratio, 2),
+        ..9.95 => fixed_text(ratio, 1),
+        _ => fixed_text(ratio, 0),
     }
 }
 

@@ -1,5 +1,7 @@
 //! Lists, plurals and line breaks.
 
+use distkv_experiment::text;
+
 /// `text` with its first character in upper case.
 pub fn capitalised(text: &str) -> String {
     let mut characters = text.chars();
@@ -11,16 +13,27 @@ pub fn capitalised(text: &str) -> String {
 
 /// `a`, `a and b`, or `a, b and c`.
 pub fn listed(names: &[impl AsRef<str>]) -> String {
-    let names: Vec<&str> = names.iter().map(AsRef::as_ref).collect();
-    match names.split_last() {
-        Some((last, rest)) if !rest.is_empty() => format!("{} and {last}", rest.join(", ")),
-        Some(_) | None => names.concat(),
+    joined(names, "list-last")
+}
+
+/// `a`, `a or b`, or `a, b or c`.
+pub fn alternatives(names: &[impl AsRef<str>]) -> String {
+    joined(names, "list-or")
+}
+
+/// A list whose last item is added by the entry `conjunction`.
+fn joined(names: &[impl AsRef<str>], conjunction: &str) -> String {
+    let Some((last, others)) = names.split_last() else { return String::new() };
+    let others = others.iter().map(|name| name.as_ref().to_owned());
+    match others.reduce(|others, next| text!("list-next", others = others, next = next)) {
+        Some(others) => text!(conjunction, others = others, last = last.as_ref()),
+        None => last.as_ref().to_owned(),
     }
 }
 
 /// `one trial`, or `3 trials`.
 pub fn trials_text(count: usize) -> String {
-    if count == 1 { "one trial".to_owned() } else { format!("{count} trials") }
+    text!("trial-count", count = count)
 }
 
 /// The words of `text` in lines of at most `width` characters.

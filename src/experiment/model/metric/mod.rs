@@ -148,7 +148,7 @@ impl Metric {
     }
 
     /// Returns the symbol of the metric's unit, such as `ms`.
-    pub fn unit(&self) -> &'static str {
+    pub fn unit(&self) -> String {
         self.unit_kind().symbol()
     }
 

@@ -244,7 +244,7 @@ fn stacks(figure: &Figure, panel: &Panel, bars: &StackedBars) -> PanelCells {
     }
     let name = panel.style.y.label.as_ref().unwrap_or(&bars.quantity.name);
     let heading = match larger_unit {
-        Some(unit) => format!("{name} ({})", unit.symbol),
+        Some(unit) => unit.label(name),
         None => with_unit(name, bars.quantity.unit),
     };
     let mut label_headings = vec!["component".to_owned()];

@@ -186,9 +186,7 @@ impl Heading {
         let unit = phrases::unit(dataset);
         let values = dataset.observations.iter().map(|observation| observation.value());
         match LargerUnit::for_amount(unit, values.fold(0.0, f64::max)) {
-            Some(larger) => {
-                Self { text: format!("{what} ({})", larger.symbol), factor: larger.factor }
-            }
+            Some(larger) => Self { text: larger.label(&what), factor: larger.factor },
             None => Self { text: with_unit(&what, unit), factor: 1.0 },
         }
     }

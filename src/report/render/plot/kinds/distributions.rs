@@ -30,7 +30,8 @@ impl PlotKind for Distributions {
         }
         let x_spec = &context.panel.style.x;
         let x_scale = Scale::new(&context.shared_x_values, ScaleStart::LeastValue, x_spec);
-        let x_label = context.x_label(&metric_label(metric), unit_symbol(metric.unit_kind()));
+        let x_label =
+            context.x_label(&metric_label(metric), unit_symbol(metric.unit_kind()).as_deref());
         Subplot {
             title: None,
             x: Axis::numeric(x_scale, x_label),

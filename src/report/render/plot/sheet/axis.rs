@@ -37,7 +37,7 @@ impl Axis {
     /// An axis of a quantity in `unit`, or in a larger unit if `max_value` has many digits.
     pub fn with_unit(scale: Scale, quantity: &str, unit: Unit, max_value: f64) -> Self {
         let (factor, label) = match LargerUnit::for_amount(unit, max_value) {
-            Some(LargerUnit { factor, symbol, .. }) => (factor, format!("{quantity} ({symbol})")),
+            Some(larger) => (larger.factor, larger.label(quantity)),
             None => (1.0, with_unit(quantity, unit)),
         };
         let ticks = ticks(&scale, Self::DEFAULT_TICK_COUNT, factor);
