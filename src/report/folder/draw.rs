@@ -4,6 +4,7 @@ use super::verdicts::read_predictions;
 use super::{FolderError, RunFolder, selection};
 use crate::figures::diagnostics::{self, FigureProblem};
 use crate::figures::{Figure, build_all, ids};
+use crate::format::marks::without_marks;
 use crate::model::{FigureReport, Report, Run, RunState};
 use crate::output::latex::{appendix, chapter, paper};
 use crate::output::{configurations, figure_files, hlog, html, results_json, summary, terminal};
@@ -126,7 +127,7 @@ impl RunFolder<'_> {
             }
             places.push(("figures", out.join("figures")));
             places.push(("report", self.write_page(out, report, &figures)?));
-            Ok(Drawn { text: terminal::report(report), places })
+            Ok(Drawn { text: without_marks(&terminal::report(report)), places })
         })
     }
 
@@ -159,7 +160,7 @@ impl RunFolder<'_> {
         let figure_reports = FigureReport::for_all(&figures);
         let mut places = vec![("figures", out.join("figures"))];
         places.extend(self.write_extras(out, wanted, &figure_reports, &theme)?);
-        Ok(Drawn { text: terminal::findings(&figure_reports), places })
+        Ok(Drawn { text: without_marks(&terminal::findings(&figure_reports)), places })
     }
 
     /// Writes `results.json` and the page of a run that is in progress.

@@ -1,17 +1,19 @@
 //! Escapes text from the user for HTML, LaTeX and Markdown.
 
+use super::marks::without_marks;
 use distkv_store::system::quoting::one_line;
 
 /// Escapes text for an HTML element or a double-quoted attribute. Apostrophes stay, so that commands
 /// remain readable in the page's source.
 pub fn html(text: &str) -> String {
+    let text = without_marks(text);
     text.replace('&', "&amp;").replace('<', "&lt;").replace('>', "&gt;").replace('"', "&quot;")
 }
 
 /// Escapes the characters that are special in LaTeX.
 pub fn latex(text: &str) -> String {
     let mut escaped = String::new();
-    for character in one_line(text).chars() {
+    for character in one_line(&without_marks(text)).chars() {
         match character {
             '%' | '_' | '&' | '#' | '$' | '{' | '}' => {
                 escaped.push('\\');
@@ -37,6 +39,7 @@ pub fn latex(text: &str) -> String {
 
 /// `text` as one line of comment in LaTeX.
 pub fn latex_comment(text: &str) -> String {
+    let text = without_marks(text);
     let words: Vec<&str> = text.split_whitespace().collect();
     format!("% {}\n", words.join(" "))
 }
@@ -44,7 +47,7 @@ pub fn latex_comment(text: &str) -> String {
 /// Escapes what would be markup within a line or a table's cell. Characters that are harmless where
 /// they stand are left alone, because people also read these files as they are.
 pub fn markdown(text: &str) -> String {
-    let characters: Vec<char> = one_line(text).chars().collect();
+    let characters: Vec<char> = one_line(&without_marks(text)).chars().collect();
     let mut escaped = String::new();
     let mut previous = None;
     for (index, &character) in characters.iter().enumerate() {

@@ -1,6 +1,7 @@
 //! Formatting that knows nothing of experiments: numbers, lists, escaping and tables.
 
 pub mod escape;
+pub mod marks;
 mod numbers;
 pub mod table;
 mod words;
