@@ -2,6 +2,7 @@
 
 use super::*;
 use crate::model::parallel;
+use crate::text;
 
 fn parse(source: &str) -> Result<Catalogue, String> {
     Catalogue::parse("text.ftl", source, &|notice| panic!("{notice}")).map_err(|e| e.to_string())
