@@ -21,7 +21,7 @@ pub struct Wording {
     pub of: Option<String>,
     /// The series that it is compared with; by default its baseline.
     pub over: Option<String>,
-    /// The points that count; by default all.
+    /// The points that count; by default all. `highest` and `lowest` stand for the extreme values.
     pub at: Values,
     /// True if the throughput with the given clients counts, although there are peaks.
     pub below_peak: bool,
@@ -44,9 +44,10 @@ pub struct Wording {
 }
 
 /// The names that may stand in braces in a sentence.
-const BLANKS: [&str; 16] = [
+const BLANKS: [&str; 17] = [
     "of",
     "over",
+    "at",
     "ratio",
     "best",
     "best_at",
@@ -62,6 +63,13 @@ const BLANKS: [&str; 16] = [
     "what",
     "others_at",
 ];
+
+impl Experiment {
+    /// True if its sentences name no fixed conditions, so that they also hold after `--set`.
+    pub const fn has_general_text(&self) -> bool {
+        self.is_section
+    }
+}
 
 impl Wording {
     /// Refuses a figure, a parameter or a blank that `experiment` does not have.

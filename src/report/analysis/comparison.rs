@@ -5,7 +5,6 @@ use super::dataset::{Condition, Dataset, Observation};
 use crate::comparisons::{Ratio, Standing, Weakness};
 use crate::figures::{Place, XKind};
 use crate::format::Bounded;
-use crate::trials::ParameterList;
 use std::cmp::Ordering;
 
 #[derive(Clone, Debug)]
@@ -16,7 +15,7 @@ pub struct Comparison {
     pub reference: String,
     /// In the order of the scenarios; never empty.
     pub outcomes: Vec<Outcome>,
-    /// A failure that only the reference survives, if that is the baseline.
+    /// A failure that only the reference survives. Only the contrasts of a sweep have one.
     pub weakness: Option<Weakness>,
     /// True if the scenarios differ only along a numeric x axis.
     pub is_along_x: bool,
@@ -48,36 +47,11 @@ pub enum Trend {
     Uncertain,
 }
 
-/// What to compare. The default is the best system with its baseline, in all scenarios.
-#[derive(Clone, Debug, Default)]
-pub struct Selection {
-    /// None for the best system.
-    pub subject: Option<usize>,
-    /// None for the baseline, or for the second best system if there is no baseline.
-    pub reference: Option<usize>,
-    /// Only the scenarios with these values count.
-    pub at: ParameterList,
-}
-
 impl Comparison {
-    /// None if `dataset` lacks the numbers for it.
-    pub fn new(dataset: &Dataset<'_>, selection: &Selection) -> Option<Self> {
-        if selection.reference.is_some() || dataset.has_ratios() || dataset.baseline.is_some() {
-            return Self::best_against(dataset, selection.reference, selection);
-        }
-        // Against the second best, the best system has the least lead that is not negative.
-        (0..dataset.systems.len())
-            .filter_map(|reference| Self::best_against(dataset, Some(reference), selection))
-            .filter(|found| selection.subject.is_some() || found.mean_advantage() >= 0.0)
-            .min_by(|left, right| left.mean_advantage().total_cmp(&right.mean_advantage()))
-    }
-
-    /// The `outcomes` of the system `subject` against `reference`, or else against its baseline. None
-    /// if there are none.
+    /// The `outcomes` of two systems with these names; None if there are none.
     pub(super) fn from_outcomes(
         dataset: &Dataset<'_>,
-        subject: usize,
-        reference: Option<usize>,
+        [subject, reference]: [String; 2],
         outcomes: Vec<Outcome>,
     ) -> Option<Self> {
         let first = &outcomes.first()?.conditions;
@@ -87,44 +61,7 @@ impl Comparison {
                 conditions.first().is_some_and(|x| x.is_of(&dataset.x_axis().key))
                     && conditions.get(1..) == first.get(1..)
             });
-        Some(Self {
-            subject: dataset.system_name(subject),
-            reference: dataset.reference_name(reference),
-            outcomes,
-            weakness: dataset.weakness(subject).filter(|_| reference.is_none()),
-            is_along_x,
-        })
-    }
-
-    /// The best comparison with `reference` among the subjects that `selection` allows.
-    fn best_against(
-        dataset: &Dataset<'_>,
-        reference: Option<usize>,
-        selection: &Selection,
-    ) -> Option<Self> {
-        (0..dataset.systems.len())
-            .filter(|subject| selection.subject.is_none_or(|selected| selected == *subject))
-            .filter_map(|subject| Self::between(dataset, subject, reference, &selection.at))
-            .reduce(|best, next| if next.rank() > best.rank() { next } else { best })
-    }
-
-    fn between(
-        dataset: &Dataset<'_>,
-        subject: usize,
-        reference: Option<usize>,
-        at: &ParameterList,
-    ) -> Option<Self> {
-        // A system that differs from the baseline in a further parameter of a panel has no pairs.
-        let is_unpaired = dataset.panel.is_some()
-            && dataset.of_system(subject).all(|found| found.row.ratio.is_none());
-        let is_by_pairs = reference == dataset.baseline && !is_unpaired;
-        let reference = if is_by_pairs { None } else { reference };
-        let outcomes = dataset
-            .of_system(subject)
-            .filter(|observation| dataset.is_at(observation.scenario, at))
-            .filter_map(|observation| Outcome::new(dataset, observation, reference))
-            .collect();
-        Self::from_outcomes(dataset, subject, reference, outcomes)
+        Some(Self { subject, reference, outcomes, weakness: None, is_along_x })
     }
 
     pub fn trend(&self) -> Trend {
@@ -189,6 +126,15 @@ impl Comparison {
         self.outcomes.iter().max_by(by_ratio).unwrap_or(&self.outcomes[0])
     }
 
+    /// The conditions of `outcome`, without those that several outcomes all share.
+    pub fn own_conditions(&self, outcome: &Outcome) -> Vec<Condition> {
+        let mut varying = outcome.conditions.clone();
+        varying.retain(|condition| {
+            self.outcomes.iter().any(|other| !other.conditions.contains(condition))
+        });
+        if varying.is_empty() { outcome.conditions.clone() } else { varying }
+    }
+
     /// True if the scenarios lie along the x axis, and the subject is ahead at the last `count`.
     fn is_ahead_at_the_end(&self, count: usize) -> bool {
         let mut last = self.outcomes.iter().rev().take(count);
@@ -197,11 +143,11 @@ impl Comparison {
 
     /// Greater is better. Being ahead anywhere counts most, and no system profits from lacking the
     /// points that are hard for it.
-    fn rank(&self) -> (bool, usize, f64) {
+    pub(super) fn rank(&self) -> (bool, usize, f64) {
         (self.best().standing() == Standing::Ahead, self.outcomes.len(), self.mean_advantage())
     }
 
-    fn mean_advantage(&self) -> f64 {
+    pub(super) fn mean_advantage(&self) -> f64 {
         self.outcomes.iter().map(|point| point.advantage()).sum::<f64>()
             / self.outcomes.len() as f64
     }
@@ -221,13 +167,25 @@ impl Outcome {
     ) -> Option<Self> {
         let system = reference.or(dataset.baseline);
         let other = system.and_then(|system| dataset.observation(system, observation.scenario));
+        Self::between(dataset, observation, other, reference.is_none())
+    }
+
+    /// Compares `observation` with `other`. If `is_paired`, that is its baseline, which a figure of
+    /// ratios does not plot.
+    pub fn between(
+        dataset: &Dataset<'_>,
+        observation: &Observation<'_>,
+        other: Option<&Observation<'_>>,
+        is_paired: bool,
+    ) -> Option<Self> {
         // Paired trials tell a system from its baseline more exactly than their two intervals do.
-        let ratio = match (observation.row.ratio.filter(|_| reference.is_none()), other) {
+        let paired = if is_paired { observation.row.ratio } else { None };
+        let ratio = match (paired, other) {
             (Some(paired), _) => paired,
-            (None, Some(other)) if other.system != observation.system => {
+            (None, Some(other)) if !std::ptr::eq(other, observation) => {
                 // Where trials are paired, a missing ratio has a reason, unless one side is zero.
-                let is_paired = reference.is_none() && observation.row.place == Place::Point;
-                if is_paired && observation.value() * other.value() != 0.0 {
+                let is_point = observation.row.place == Place::Point;
+                if is_paired && is_point && observation.value() * other.value() != 0.0 {
                     return None;
                 }
                 unpaired_ratio(observation, other)?
@@ -265,8 +223,7 @@ fn unpaired_ratio(dividend: &Observation<'_>, divisor: &Observation<'_>) -> Opti
 #[cfg(test)]
 mod tests {
     use super::*;
-    use crate::analysis::figure::FigureAnalysis;
-    use crate::analysis::samples::LossSweep;
+    use crate::analysis::samples::{LossSweep, compare};
     use crate::figures::samples;
     use distkv_experiment::TrialResult;
 
@@ -303,39 +260,13 @@ mod tests {
         }
     }
 
-    #[test]
-    fn a_policy_that_cannot_serve_has_no_throughput_and_loses() {
-        let (_, figures) = samples::published(&["E19"]);
-        let figure = figures.iter().find(|figure| figure.id == "e19-throughput").unwrap();
-        let analysis = FigureAnalysis::new(figure);
-        let dataset = &analysis.datasets[0];
-        let rs_paxos = dataset.system_named("rs-paxos").unwrap();
-        let of_rs_paxos = Selection { subject: Some(rs_paxos), ..Selection::default() };
-        let comparison = Comparison::new(dataset, &of_rs_paxos).unwrap();
-        let worst = comparison.worst();
-        assert_eq!(comparison.outcomes.len(), 3);
-        assert_eq!(worst.standing(), Standing::Behind);
-        assert_eq!(worst.ratio.value(), 0.0);
-        assert_eq!(worst.conditions[0].value_of("label").unwrap(), "2");
-
-        let selection = Selection {
-            subject: dataset.system_named("craft"),
-            reference: Some(rs_paxos),
-            ..Selection::default()
-        };
-        let reverse = Comparison::new(dataset, &selection).unwrap();
-        assert_eq!(reverse.best().standing(), Standing::Ahead);
-        assert_eq!(reverse.best().conditions, worst.conditions);
-    }
-
     /// The numbers of cells of a surface in which erasure coding is ahead, and behind.
     fn cells_ahead_and_behind(results: &[TrialResult]) -> (usize, usize) {
         let experiment = samples::experiment(
             "kind = 'surface'\nx = 'value_bytes'\ny_axis = 'rate_mbit'\ny = 'throughput'",
         );
         let figure = samples::figure(&experiment, results);
-        let analysis = FigureAnalysis::new(&figure);
-        let comparison = Comparison::new(&analysis.datasets[0], &Selection::default()).unwrap();
+        let comparison = compare(&figure, results, "").unwrap();
         (comparison.count(Standing::Ahead), comparison.count(Standing::Behind))
     }
 

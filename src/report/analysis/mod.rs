@@ -2,7 +2,6 @@
 
 pub mod agreement;
 pub mod break_even;
-pub mod caveat;
 pub mod comparison;
 pub mod configurations;
 pub mod contrast;
@@ -19,3 +18,4 @@ pub mod reproduction;
 #[cfg(test)]
 pub mod samples;
 pub mod scope;
+pub mod selection;

@@ -1,8 +1,11 @@
 //! Sweeps with made-up numbers, for the tests of this layer and those above it.
 
-use super::comparison::{Comparison, Selection};
+use super::comparison::Comparison;
 use super::figure::FigureAnalysis;
+use super::selection::Selection;
 use crate::figures::{Figure, samples};
+use crate::points::PointTable;
+use crate::trials::Trial;
 use distkv_experiment::sample::sample;
 use distkv_experiment::{Experiment, TrialResult};
 
@@ -67,8 +70,15 @@ impl LossSweep {
 
     /// Calls `assertions` with the comparison of the best system.
     pub fn check(&self, assertions: impl FnOnce(&Comparison)) {
-        let figures = self.figures();
-        let analysis = FigureAnalysis::new(&figures[0]);
-        assertions(&Comparison::new(&analysis.datasets[0], &Selection::default()).unwrap());
+        assertions(&compare(&self.figures()[0], &self.results, "").unwrap());
     }
+}
+
+/// The comparison that a block with these `keys` selects from `figure`, which plots `results`.
+pub fn compare(figure: &Figure, results: &[TrialResult], keys: &str) -> Option<Comparison> {
+    let trials = Trial::from_results(results);
+    let table = PointTable::new(&trials);
+    let analysis = FigureAnalysis::new(figure);
+    let wording = toml::from_str(keys).unwrap();
+    Selection::new(&analysis.datasets[0], &table.of(&figure.experiment), &wording).comparison()
 }

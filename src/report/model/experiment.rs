@@ -2,7 +2,6 @@
 
 use super::{FigureReport, Given, Run, commands};
 use crate::analysis::configurations::Configurations;
-use crate::analysis::contrast::Contrasts;
 use crate::analysis::figure::FigureAnalysis;
 use crate::analysis::predictions::Prediction;
 use crate::figures::diagnostics::FigureProblem;
@@ -12,9 +11,10 @@ use crate::points::Point;
 use crate::text::answer::{AnswerText, Evidence, answer};
 use crate::text::configurations::ConfigurationTable;
 use crate::text::costs::cost_table;
-use crate::text::{environment, faults, predictions};
+use crate::text::{environment, predictions};
 use crate::trials::Trial;
-use distkv_experiment::{Experiment, PROFILES};
+use distkv_experiment::{Experiment, PROFILES, text};
+use std::collections::BTreeSet;
 
 pub struct ExperimentReport<'a> {
     pub experiment: &'a Experiment,
@@ -60,25 +60,26 @@ impl<'a> ExperimentReport<'a> {
         let mut asked = [experiment.clone()];
         run.efforts.keep_wanted_figures(&mut asked);
         let [asked] = &asked;
-        let Tabulated { configurations, sweep_contrasts, outages } =
-            Tabulated::new(run, asked, &points);
-        let has_unasked = asked.figures.len() < experiment.figures.len();
-        let unasked_configurations =
-            has_unasked.then(|| Tabulated::new(run, experiment, &points).configurations).flatten();
-        let sweep_table = if sweep_contrasts.is_some() { configurations.as_ref() } else { None };
+        let rows = configuration_rows(run, asked, &points);
+        let configurations = configuration_table(run, asked, &points, rows.as_ref());
+        let unasked_configurations = if asked.figures.len() < experiment.figures.len() {
+            let rows = configuration_rows(run, experiment, &points);
+            configuration_table(run, experiment, &points, rows.as_ref())
+        } else {
+            None
+        };
         let analyses: Vec<&FigureAnalysis<'_>> =
             figures.iter().map(|report| &report.analysis).collect();
-        let answer = if let Some(main) = analyses.first() {
-            let contrasts =
-                sweep_contrasts.unwrap_or_else(|| Contrasts::from_figure(&main.datasets[0]));
-            let (figures, points, contrasts) = (&analyses, &points, &contrasts);
-            let mut answer =
-                answer(Evidence { experiment: asked, figures, points, contrasts, sweep_table });
-            let before_caveat = answer.sentences.len() - usize::from(answer.has_caveat);
-            answer.sentences.splice(before_caveat..before_caveat, outages);
-            answer
-        } else {
+        let answer = if analyses.is_empty() {
             answer_from_predictions(&predictions)
+        } else {
+            let configurations = rows.as_ref().zip(configurations.as_ref());
+            answer(Evidence {
+                experiment: asked,
+                figures: &analyses,
+                points: &points,
+                configurations,
+            })
         };
         let profile = narrowest_profile(run, experiment, &points);
         // Several profiles can have the same points, so the one that the user gave counts. But
@@ -130,7 +131,6 @@ impl<'a> ExperimentReport<'a> {
         environment::trial_counts(self.trial_count, self.invalid_count, self.repeated_count)
     }
 }
-use std::collections::BTreeSet;
 
 /// Those of `experiments` that have trials, in their order.
 pub(super) fn measured<'r, 'a>(
@@ -151,37 +151,25 @@ fn main_figures_first<'a>(
     figures
 }
 
-/// What follows from the table of configurations of an experiment.
-#[derive(Default)]
-struct Tabulated {
-    configurations: Option<ConfigurationTable>,
-    /// None unless that table is the answer, as it is in a sweep.
-    sweep_contrasts: Option<Contrasts>,
-    /// The sentences on the faults of a sweep.
-    outages: Vec<String>,
+/// None unless the file of `experiment` asks for a table of configurations, as that of a sweep does.
+fn configuration_rows<'a>(
+    run: &Run<'a>,
+    experiment: &Experiment,
+    points: &[&'a Point<'a>],
+) -> Option<Configurations<'a>> {
+    Configurations::new(experiment, points, experiment.disks?, run.prices)
 }
 
-impl Tabulated {
-    fn new(run: &Run<'_>, experiment: &Experiment, points: &[&Point<'_>]) -> Self {
-        let Some(disks) = experiment.disks else {
-            let configurations = table_of_panels(experiment, points);
-            return Self { configurations, ..Self::default() };
-        };
-        let Some(rows) = Configurations::new(experiment, points, disks, run.prices) else {
-            return Self::default();
-        };
-        Self {
-            configurations: Some(ConfigurationTable::new(&rows, disks, run.prices)),
-            sweep_contrasts: experiment
-                .answers
-                .is_empty()
-                .then(|| Contrasts::from_configurations(&rows)),
-            outages: if experiment.is_sweep() { faults::sentences(&rows) } else { Vec::new() },
-        }
+/// The table of `rows`, or else that of a figure with panels.
+fn configuration_table(
+    run: &Run<'_>,
+    experiment: &Experiment,
+    points: &[&Point<'_>],
+    rows: Option<&Configurations<'_>>,
+) -> Option<ConfigurationTable> {
+    if let Some(disks) = experiment.disks {
+        return Some(ConfigurationTable::new(rows?, disks, run.prices));
     }
-}
-
-fn table_of_panels(experiment: &Experiment, points: &[&Point<'_>]) -> Option<ConfigurationTable> {
     let spec = experiment.figures.iter().find(|spec| !spec.panels.is_empty())?;
     // The table does not depend on which figures the report shows.
     let figure = build_metric_panels(experiment, spec, points)?;
@@ -190,12 +178,11 @@ fn table_of_panels(experiment: &Experiment, points: &[&Point<'_>]) -> Option<Con
 
 /// The answer of an experiment without figures.
 fn answer_from_predictions(predictions: &[&Prediction]) -> AnswerText {
-    let mut answer = AnswerText::default();
-    if !predictions.is_empty() {
-        let measured = predictions.iter().find_map(|prediction| predictions::sentence(prediction));
-        answer.sentences.push(measured.unwrap_or_else(|| "There are no results yet.".to_owned()));
+    if predictions.is_empty() {
+        return AnswerText::default();
     }
-    answer
+    let measured = predictions.iter().find_map(|prediction| predictions::sentence(prediction));
+    AnswerText::from_sentence(measured.unwrap_or_else(|| text!("answer-no-results")))
 }
 
 /// The first profile that has all of these `points`.

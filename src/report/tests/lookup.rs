@@ -1,7 +1,6 @@
 //! Builds and writes the figures of made-up results, and finds their series by policy.
 
 use super::synthetic::gallery;
-use crate::analysis::contrast::Contrasts;
 use crate::analysis::figure::FigureAnalysis;
 use crate::figures::{Figure, Line, Points, build_one};
 use crate::model::FigureReport;
@@ -46,9 +45,8 @@ pub fn write_paper(run: &Path, figures: &[Figure]) -> PathBuf {
 pub fn sentence(figure: &Figure) -> String {
     let experiment = &Experiment::parse("x.toml", "id = 'X'").unwrap();
     let analysis = FigureAnalysis::new(figure);
-    let contrasts = &Contrasts::from_figure(&analysis.datasets[0]);
     let figures = &[&analysis];
-    let evidence = Evidence { experiment, figures, points: &[], contrasts, sweep_table: None };
+    let evidence = Evidence { experiment, figures, points: &[], configurations: None };
     let AnswerText { sentences, has_caveat, .. } = answer(evidence);
     sentences[..sentences.len() - usize::from(has_caveat)].join(" ")
 }

@@ -65,6 +65,17 @@ impl Parameters {
         parameter == "nodes" || Parameter::named(parameter).is_compared
     }
 
+    /// True if the two differ at most in parameters that neither of their trials obeys.
+    pub fn is_equivalent_to(&self, other: &Self) -> bool {
+        let theirs = other.fields();
+        self.fields().iter().all(|(key, value)| {
+            let parameter = Parameter::named(key);
+            theirs.get(key) == Some(value)
+                || ["seed", "costs"].contains(&key.as_str())
+                || !parameter.applies_to(self) && !parameter.applies_to(other)
+        })
+    }
+
     /// The number of failures that the trial's cluster tolerates; None for another store.
     pub fn tolerated(&self) -> Option<u32> {
         let family = self.policy.parse::<NamedPolicy>().ok()?.family();

@@ -1,6 +1,6 @@
 //! The contrasts of a table of configurations, from paired trials.
 
-use super::{Contrasts, Load, OfferedLoad, Quantity};
+use super::{Contrasts, OfferedLoad, Quantity};
 use crate::analysis::comparison::{Comparison, Outcome};
 use crate::analysis::configurations::{Configurations, Row};
 use crate::analysis::dataset::Condition;
@@ -28,13 +28,11 @@ impl Contrasts {
                 return Self { quantity: Quantity::MedianLatency, systems, ..common };
             }
         }
-        let load = load(configurations);
-        let (quantity, metric) = if configurations.compares_peaks() {
-            (Quantity::PeakThroughput(load), peak_metric())
-        } else {
-            (Quantity::Throughput(load), Metric::Throughput)
-        };
-        Self { quantity, systems: contrasts(configurations, &metric), ..common }
+        let metric =
+            if configurations.compares_peaks() { peak_metric() } else { Metric::Throughput };
+        let systems = contrasts(configurations, &metric);
+        let quantity = Quantity::Throughput { metric, read_share: read_share(configurations) };
+        Self { quantity, systems, ..common }
     }
 }
 
@@ -74,6 +72,9 @@ fn outcome(
     reference: &Row<'_>,
     metric: &Metric,
 ) -> Option<Outcome> {
+    if row.point.parameters().is_equivalent_to(reference.point.parameters()) {
+        return None;
+    }
     Some(Outcome {
         conditions: configurations.scenario(row),
         ratio: configurations.ratio_to_reference(row, metric)?,
@@ -110,15 +111,15 @@ fn offered_loads(configurations: &Configurations<'_>) -> Vec<OfferedLoad> {
     loads
 }
 
-fn load(configurations: &Configurations<'_>) -> Load {
+fn read_share(configurations: &Configurations<'_>) -> Option<f64> {
     let has_only = |point: &Point<'_>, only: &str| {
         OPERATION_KINDS.iter().all(|kind| point.has_operations(kind) == (*kind == only))
     };
     if configurations.points().all(|point| has_only(point, PUT)) {
-        Load::Writes
+        Some(0.0)
     } else if configurations.points().all(|point| has_only(point, GET)) {
-        Load::Reads
+        Some(1.0)
     } else {
-        Load::Mixed
+        None
     }
 }

@@ -5,11 +5,12 @@ use crate::analysis::comparison::{Comparison, Outcome};
 use crate::analysis::dataset::{Dataset, Observation};
 use crate::comparisons::baseline::ROUTE;
 use crate::figures::SameRoute;
+use crate::points::Point;
 use serde_json::Value;
 
 impl Contrasts {
-    /// `dataset` is that of the main figure of an experiment.
-    pub fn from_figure(dataset: &Dataset<'_>) -> Self {
+    /// `dataset` is that of the main figure of the experiment that has these `points`.
+    pub fn from_figure(dataset: &Dataset<'_>, points: &[&Point<'_>]) -> Self {
         let has_baseline = dataset.has_ratios() || dataset.baseline.is_some();
         let mut systems = Vec::new();
         for subject in 0..dataset.systems.len() {
@@ -27,21 +28,39 @@ impl Contrasts {
                     }
                     SameRoute::Missing => continue,
                 };
-                let outcome = Outcome::new(dataset, observation, reference);
-                let finite = outcome.filter(|outcome| outcome.ratio.value().is_finite());
-                compared.extend(finite.map(|outcome| (reference, outcome)));
+                if let Some(outcome) = Outcome::new(dataset, observation, reference)
+                    && outcome.ratio.value().is_finite()
+                    && !is_equivalent(dataset, observation, reference, points)
+                {
+                    compared.push((reference, outcome));
+                }
             }
             // Where the first system is missing, another takes its place. A contrast names only one.
             let first = compared.iter().filter_map(|(reference, _)| *reference).min();
             compared.retain(|(reference, _)| reference.is_none() || *reference == first);
             let (references, outcomes): (Vec<_>, Vec<_>) = compared.into_iter().unzip();
             let reference = references.first().copied().flatten();
-            if let Some(found) = Comparison::from_outcomes(dataset, subject, reference, outcomes) {
+            let names = [dataset.system_name(subject), dataset.reference_name(reference)];
+            if let Some(found) = Comparison::from_outcomes(dataset, names, outcomes) {
                 systems.push(Comparison { weakness: dataset.weakness(subject), ..found });
             }
         }
         Self { systems, ..Self::default() }
     }
+}
+
+/// True if the trials of `observation` ignore all that tells them from the system `reference`, or
+/// else from the baseline.
+fn is_equivalent(
+    dataset: &Dataset<'_>,
+    observation: &Observation<'_>,
+    reference: Option<usize>,
+    points: &[&Point<'_>],
+) -> bool {
+    let system = reference.or(dataset.baseline);
+    let other = system.and_then(|system| dataset.observation(system, observation.scenario));
+    let pair = other.and_then(|other| other.point(points)).zip(observation.point(points));
+    pair.is_some_and(|(theirs, ours)| ours.parameters().is_equivalent_to(theirs.parameters()))
 }
 
 /// The first system that has the scenario and the route of `observation`.

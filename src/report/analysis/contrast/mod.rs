@@ -10,6 +10,7 @@ use super::comparison::{Comparison, Outcome};
 use super::dataset::Condition;
 use crate::comparisons::Standing;
 use crate::comparisons::baseline::ROUTE;
+use distkv_experiment::metric::Metric;
 
 /// An interval is wide if it extends further above its ratio than this share.
 const MARGIN_MAX: f64 = 0.25;
@@ -36,22 +37,17 @@ pub struct OfferedLoad {
 }
 
 /// What the ratios compare.
-#[derive(Clone, Copy, Debug, Default, PartialEq, Eq)]
+#[derive(Clone, Debug, Default)]
 pub enum Quantity {
     /// Whatever the main figure shows.
     #[default]
     Plotted,
-    Throughput(Load),
-    PeakThroughput(Load),
+    /// The throughput or its peak. The share is 0 if all points only write, and 1 if they only read.
+    Throughput {
+        metric: Metric,
+        read_share: Option<f64>,
+    },
     MedianLatency,
-}
-
-/// The kinds of operation at all points together.
-#[derive(Clone, Copy, Debug, PartialEq, Eq)]
-pub enum Load {
-    Writes,
-    Reads,
-    Mixed,
 }
 
 /// How the ratios of a comparison can be summarised.
@@ -66,11 +62,6 @@ pub enum Summary<'a> {
 }
 
 impl Contrasts {
-    /// True if there are ratios, and all of them are within the noise.
-    pub fn are_noise(&self) -> bool {
-        !self.systems.is_empty() && self.outcomes().all(|outcome| outcome.ratio.is_noise())
-    }
-
     /// True if a ratio that differs from 1 is nevertheless imprecise.
     pub fn has_wide_interval(&self) -> bool {
         self.outcomes()

@@ -42,11 +42,12 @@ fn ratios_are_a_range_only_if_they_have_one_direction() {
 
 #[test]
 fn a_wide_interval_is_noise_only_if_it_includes_one() {
-    assert!(of_sweep(&LossSweep::noisy(&[("craft", &[1.4])])).are_noise());
+    let is_noise = |found: &Contrasts| matches!(Summary::new(&found.systems[0]), Summary::Noise);
+    assert!(is_noise(&of_sweep(&LossSweep::noisy(&[("craft", &[1.4])]))));
     let large = of_sweep(&LossSweep::noisy(&[("craft", &[9.0])]));
-    assert!(!large.are_noise() && large.has_wide_interval());
+    assert!(!is_noise(&large) && large.has_wide_interval());
     let equal = of_sweep(&LossSweep::new(&[("craft", &[1.0])]));
-    assert!(!equal.are_noise() && !equal.has_wide_interval());
+    assert!(!is_noise(&equal) && !equal.has_wide_interval());
 }
 
 #[test]
@@ -80,7 +81,7 @@ fn erasure_coding_is_not_credited_with_the_speedup_of_a_route() {
         let figure = samples::figure(&experiment, &results);
         let analysis = FigureAnalysis::new(&figure);
         for contrasts in
-            [from_rows(&experiment, &results), Contrasts::from_figure(&analysis.datasets[0])]
+            [from_rows(&experiment, &results), Contrasts::from_figure(&analysis.datasets[0], &[])]
         {
             let ratios: Vec<f64> =
                 contrasts.outcomes().map(|outcome| outcome.ratio.value().round()).collect();
@@ -108,7 +109,7 @@ fn without_a_baseline_all_ratios_of_a_system_have_the_reference_that_it_names() 
             });
             let figures = sweep.figures();
             let analysis = FigureAnalysis::new(&figures[0]);
-            let contrasts = Contrasts::from_figure(&analysis.datasets[0]);
+            let contrasts = Contrasts::from_figure(&analysis.datasets[0], &[]);
             assert_eq!(contrasts.systems.len(), 2, "{contrasts:?}");
             for contrast in &contrasts.systems {
                 let expected: f64 = throughput(&contrast.subject) / throughput(&contrast.reference);

@@ -41,7 +41,13 @@ pub fn add_rows<'a>(
         let scenario = index_or_push(&mut dataset.scenarios, scenario);
         dataset.indices.entry((system, scenario)).or_insert(dataset.observations.len());
         let series_with_conditions = has_conditions.then_some(series);
-        dataset.observations.push(Observation { system, scenario, series_with_conditions, row });
+        dataset.observations.push(Observation {
+            system,
+            scenario,
+            series_with_conditions,
+            panel,
+            row,
+        });
     }
 }
 

@@ -9,8 +9,9 @@ mod grouping;
 use crate::comparisons::Weakness;
 use crate::figures::{Axis, Figure, Panel, Plot, Row, Series, Split};
 use crate::format::Bounded;
-use crate::names::{legend_name, parameter_text, plain_value};
-use crate::trials::{ParameterList, matches};
+use crate::names::{legend_name, parameter_text};
+use crate::points::Point;
+use crate::trials::{ParameterList, matches, same};
 use distkv_experiment::figure::Adjusted;
 use distkv_experiment::metric::Metric;
 use serde_json::Value;
@@ -78,6 +79,7 @@ pub struct Observation<'a> {
     pub scenario: usize,
     /// Its series, if that consists of its system and some of its conditions.
     pub series_with_conditions: Option<&'a Series>,
+    pub panel: &'a Panel,
     pub row: &'a Row,
 }
 
@@ -230,42 +232,16 @@ impl<'a> Dataset<'a> {
 
     /// The index of the system that an experiment file calls `name`.
     pub fn system_named(&self, name: &str) -> Option<usize> {
-        let by_name = self.systems.iter().position(|system| system.is_named(name));
-        by_name.or_else(|| self.system_with(name))
+        self.systems.iter().position(|system| system.is_named(name))
     }
 
-    /// The index of the only system that has all `pairs`, such as `policy=craft write_to=any`, in
-    /// its own parameters or else in the setup.
-    fn system_with(&self, pairs: &str) -> Option<usize> {
-        let pairs: Vec<(&str, &str)> =
-            pairs.split_whitespace().map(|pair| pair.split_once('=')).collect::<Option<_>>()?;
-        let has_all = |system: &System| {
-            pairs.iter().all(|(key, wanted)| {
-                let value = system.parameters.get(key).or_else(|| self.common_value(key));
-                value.is_some_and(|value| plain_value(value) == *wanted)
-            })
-        };
-        let index = self.systems.iter().position(has_all)?;
-        let mut found = self.systems.iter().filter(|system| has_all(system));
-        // A simulated twin has the same parameters.
-        found.all(|system| system.parameters == self.systems[index].parameters).then_some(index)
-    }
-
-    /// True if the scenario has the `wanted` values, in its conditions or else in the setup.
+    /// True if no condition of the scenario contradicts the `wanted` values.
     pub fn is_at(&self, scenario: usize, wanted: &ParameterList) -> bool {
         wanted.iter().all(|(key, wanted)| {
             let mut conditions = self.scenarios[scenario].iter();
             let value = conditions.find_map(|condition| condition.value_of(key));
-            value.or_else(|| self.common_value(key)).is_some_and(|value| matches(value, wanted))
+            value.is_none_or(|value| matches(value, wanted))
         })
-    }
-
-    /// The value of a parameter that all its trials share.
-    pub fn common_value(&self, key: &str) -> Option<&'a Value> {
-        match self.panel {
-            Some(panel) => panel.common_value(key),
-            None => self.figure.common_value(key),
-        }
     }
 }
 
@@ -276,6 +252,33 @@ impl Observation<'_> {
 
     pub fn is_lower_bound(&self) -> bool {
         self.row.bounded() == Bounded::AtLeast
+    }
+
+    /// The value that it has on the axis of the parameter `key`, if its panel has that axis.
+    pub fn on_axis(&self, key: &str) -> Option<&Value> {
+        if self.panel.x_axis.key == key {
+            return Some(&self.panel.x_value(self.row).value);
+        }
+        let y_axis = self.panel.y_axis.as_ref()?;
+        (y_axis.key == key).then(|| &y_axis.values[self.row.y_position()].value)
+    }
+
+    /// The one of `points` that it plots. Where its system was unavailable, that is another point of
+    /// its series.
+    pub fn point<'p>(&self, points: &[&'p Point<'p>]) -> Option<&'p Point<'p>> {
+        let series = &self.panel.series[self.row.series];
+        let of_series = points.iter().copied().filter(|point| {
+            series.parameters.iter().all(|(key, value)| point.value(key) == value)
+                && self.panel.origin.has(point)
+        });
+        let mismatch = |point: &&Point<'_>| {
+            let axes = std::iter::once(&self.panel.x_axis).chain(&self.panel.y_axis);
+            let differs =
+                |key| self.on_axis(key).is_some_and(|value| !same(value, point.value(key)));
+            let count = axes.filter(|axis| differs(&axis.key)).count();
+            (count, point.is_simulated() != series.is_simulated())
+        };
+        of_series.min_by_key(mismatch)
     }
 }
 

@@ -50,11 +50,11 @@ pub enum Field {
 
 impl Table {
     /// A table whose columns are for people alone.
-    pub(crate) fn for_people<'a>(
-        headings: impl IntoIterator<Item = &'a str>,
+    pub(crate) fn for_people(
+        headings: impl IntoIterator<Item = impl AsRef<str>>,
         rows: impl IntoIterator<Item = Vec<Field>>,
     ) -> Self {
-        let columns = headings.into_iter().map(Column::for_people).collect();
+        let columns = headings.into_iter().map(|text| Column::for_people(text.as_ref())).collect();
         Self { columns, rows: rows.into_iter().collect() }
     }
 

@@ -1,41 +1,34 @@
 //! The answers that come from a break-even figure.
 
 use super::Draft;
-use super::generic::SENTENCES_MAX;
-use super::sentence::Sentence;
+use super::sweep::SENTENCES_MAX;
 use crate::figures::Figure;
 use crate::figures::break_even::BreakEvenPanel;
 use crate::text::break_even::{comparison_of_fits, location, notes, thesis_location, wide_table};
+use distkv_experiment::text;
 
 /// Where the systems break even, here and in the thesis; None unless `figure` shows that.
 pub fn answer(figure: &Figure) -> Option<Draft> {
     let (published, ours): (Vec<_>, Vec<_>) =
         BreakEvenPanel::all(figure).into_iter().partition(|panel| panel.panel.is_published());
     let first = *ours.first()?;
-    // A location can have several sentences, of which the summary of a run quotes only the first.
-    let mut sentences = Vec::new();
-    for location in locations(figure) {
-        sentences.extend(location.body.split(". ").map(Sentence::new));
-    }
+    let mut sentences = locations(figure);
     if let Some(thesis) = published.first() {
         let texts = [thesis_location(thesis.plot), comparison_of_fits(first, thesis.plot)];
-        sentences.extend(texts.into_iter().flatten().map(Sentence::new));
+        sentences.extend(texts.into_iter().flatten().map(|text| text + "."));
     }
     Some(Draft { sentences, table: wide_table(figure), notes: notes(figure), ..Draft::default() })
 }
 
 /// A sentence for each system of this run; empty unless `figure` is a break-even figure.
-pub fn locations(figure: &Figure) -> Vec<Sentence> {
+pub fn locations(figure: &Figure) -> Vec<String> {
     let mut panels = BreakEvenPanel::all(figure);
     panels.retain(|panel| !panel.panel.is_published());
     if panels.len() > SENTENCES_MAX {
-        return vec![Sentence::new(format!(
-            "The figure {} shows where each of the {} systems breaks even with its baseline",
-            figure.id,
-            panels.len()
-        ))];
+        return vec![text!("break-even-many", figure = &figure.id, count = panels.len())];
     }
-    panels.into_iter().map(|panel| Sentence::new(location(panel))).collect()
+    let texts: Vec<String> = panels.into_iter().map(location).collect();
+    texts.iter().flat_map(|text| text.split(". ")).map(|text| format!("{text}.")).collect()
 }
 
 #[cfg(test)]
@@ -48,8 +41,8 @@ mod tests {
     fn an_interpolated_location_begins_with_a_sentence_that_can_stand_alone() {
         let draft = answer(&figure(GRID, scattered)).unwrap();
         let [first, second, _] = &draft.sentences[..] else { panic!("{:?}", draft.sentences) };
-        assert!(first.body.ends_with("from 256 B at 10 Mbit/s"), "{first}");
-        assert!(second.body.starts_with("Interpolated"), "{second}");
+        assert!(first.ends_with("from 256 B at 10 Mbit/s."), "{first}");
+        assert!(second.starts_with("Interpolated"), "{second}");
     }
 
     #[test]
@@ -57,7 +50,7 @@ mod tests {
         let with = |keys: &str, coded_ms| figure(keys, coded_takes(coded_ms));
         let thesis = with(&format!("{GRID}\nfixed.code = '2+3'\nfixed.links = 'shared'"), 3.0);
         let draft = answer(&thesis).unwrap();
-        let mut lines: Vec<String> = draft.sentences.iter().map(Sentence::to_string).collect();
+        let mut lines: Vec<String> = draft.sentences;
         lines.extend(draft.table.map(|table| table.plain()));
         lines.extend(draft.notes);
         for other in [
@@ -67,7 +60,7 @@ mod tests {
             with("axes.value_bytes = [40000, 50000, 60000]\naxes.rate_mbit = [10, 10000]", 3.0),
             figure(GRID, scattered),
         ] {
-            lines.extend(locations(&other).iter().map(Sentence::to_string));
+            lines.extend(locations(&other));
         }
         insta::assert_snapshot!(lines.join("\n"));
 

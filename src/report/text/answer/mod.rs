@@ -1,19 +1,16 @@
 //! The answer of an experiment in words: its sentences, at most one caveat, and a small table.
 //!
-//! Every sentence is written whole, here or in an experiment file, and has placeholders for names
-//! and numbers. The data chooses it and fills them. It says what was measured, and never why.
+//! An answer is either written for its question, or is the sentence of a sweep. The data chooses among
+//! whole sentences and fills their placeholders. They say what was measured, and never why.
 
 mod agreement;
 mod break_even;
-mod caveats;
-mod decision;
-mod generic;
 mod named;
 mod phrases;
 mod published;
 mod reliability;
-mod sentence;
 mod stages;
+mod sweep;
 mod table;
 mod template;
 #[cfg(test)]
@@ -21,18 +18,17 @@ mod tests;
 mod written;
 
 use super::configurations::{ConfigurationTable, GroupedTable};
+use super::faults;
 use super::results::NamedResult;
-use crate::analysis::contrast::Contrasts;
-use crate::analysis::dataset::Dataset;
+use crate::analysis::configurations::Configurations;
 use crate::analysis::figure::FigureAnalysis;
-use crate::figures::{Figure, ids};
-use crate::format::listed;
+use crate::figures::break_even::BreakEvenPanel;
+use crate::figures::{Figure, Plot};
 use crate::format::table::Table;
 use crate::points::Point;
-use decision::Decision;
 use distkv_experiment::Experiment;
-use sentence::Sentence;
-use written::{Blocks, Written};
+use std::collections::BTreeSet;
+use written::Blocks;
 
 /// All that an answer is made from.
 #[derive(Clone, Copy)]
@@ -41,9 +37,8 @@ pub struct Evidence<'a> {
     /// The first is the main one, and has a dataset.
     pub figures: &'a [&'a FigureAnalysis<'a>],
     pub points: &'a [&'a Point<'a>],
-    pub contrasts: &'a Contrasts,
-    /// The table of a sweep, which replaces that of the main figure.
-    pub sweep_table: Option<&'a ConfigurationTable>,
+    /// The configurations of a sweep, and their table.
+    pub configurations: Option<(&'a Configurations<'a>, &'a ConfigurationTable)>,
 }
 
 /// An answer in words and numbers.
@@ -60,147 +55,89 @@ pub struct AnswerText {
     pub terminal_table: Option<GroupedTable>,
     /// What a reader of the table must know. In a terminal, each note starts a line.
     pub notes: Vec<String>,
+    printed: Vec<String>,
 }
 
 impl AnswerText {
-    /// The sentences without the advice on options, which is of no use to the reader of a paper.
+    pub fn from_sentence(sentence: String) -> Self {
+        Self { sentences: vec![sentence.clone()], printed: vec![sentence], ..Self::default() }
+    }
+
+    /// The sentences and what limits their trials, without the advice on options, which is of no use
+    /// to the reader of a paper.
     pub fn for_print(&self) -> Vec<&str> {
-        let facts =
-            self.sentences.iter().filter_map(|text| text.split(generic::MORE_TRIALS).next());
-        facts.map(str::trim_end).filter(|text| !text.is_empty()).collect()
+        self.printed.iter().map(String::as_str).collect()
     }
 }
 
-/// An answer that does not yet say how reliable its trials are.
+/// An answer without the further findings of its file, and without the facts about its trials.
 #[derive(Default)]
 struct Draft {
-    sentences: Vec<Sentence>,
-    caveat: Option<Sentence>,
+    sentences: Vec<String>,
+    caveat: Option<String>,
+    /// How to narrow its intervals.
+    advice: Option<String>,
     table: Option<Table>,
     terminal_table: Option<GroupedTable>,
     notes: Vec<String>,
+    /// Those of the notes that a paper prints as well.
+    printed_notes: Vec<String>,
 }
 
 pub fn answer(evidence: Evidence<'_>) -> AnswerText {
-    let Evidence { experiment, figures, points, .. } = evidence;
+    let Evidence { experiment, figures, points, configurations } = evidence;
     let main = figures[0].figure;
-    let mut blocks = if plots_main_metric(experiment, main) {
-        Blocks::resolve(experiment, figures)
-    } else {
-        Blocks::default()
-    };
+    let mut blocks = Blocks::resolve(evidence);
     let results = named::results(&blocks);
-    // The sentences of a file speak of its own setup.
-    if experiment.has_overridden_parameters() {
+    // Such sentences speak of the setup of their file.
+    if experiment.has_overridden_parameters() && !experiment.has_general_text() {
         blocks = Blocks::default();
     }
-    let own = special_answer(figures, points, &blocks)
-        .or_else(|| written_answer(evidence, &blocks))
-        .or_else(|| stages_answer(evidence));
-    let Draft { mut sentences, caveat, table, terminal_table, mut notes } = match own {
-        Some(mut draft) => {
-            draft.sentences[0] = reliability::marked(main, &draft.sentences[0]);
-            draft
-        }
-        None => generic_answer(evidence, &blocks),
-    };
+    let written = written_answer(evidence, &blocks);
+    // A caveat that belongs to a written answer makes no sense after another one.
+    let own_caveat =
+        if written.is_some() || !blocks.has_answers() { blocks.caveat() } else { None };
+    let Draft { mut sentences, caveat, advice, table, terminal_table, mut notes, printed_notes } =
+        written.unwrap_or_else(|| sweep::answer(evidence));
+    sentences.extend(published::kept_setup(experiment, main));
     sentences.extend(blocks.findings());
-    notes.extend(reliability::shared_cores(main, points, evidence.sweep_table.is_some()));
-    notes.extend(reliability::lower_bounds(main));
-    notes.extend(unknown_system(figures, &blocks));
+    if let Some((configurations, _)) = configurations {
+        sentences.extend(faults::sentences(configurations));
+    }
+    sentences.extend(caveat.clone());
+    let warning = reliability::implausibility(main);
+    let has_caveat = [&caveat, &own_caveat, &warning, &advice].iter().any(|text| text.is_some());
+    sentences.extend(own_caveat.into_iter().chain(warning));
+    let mut seen = BTreeSet::new();
+    sentences.retain(|sentence| seen.insert(sentence.clone()));
+
+    let limits = reliability::limits(main, points, configurations.is_some());
+    let facts = limits.iter().map(|limit| limit.fact.clone());
+    let printed = sentences.iter().cloned().chain(printed_notes).chain(facts).collect();
+    sentences.extend(advice);
+    notes.extend(limits.iter().map(reliability::Limit::with_advice));
+    notes.extend(blocks.unknown_system(evidence));
     notes.extend(experiment.remark.clone());
     // The answer itself covers the main figure.
-    let others = figures[1..].iter().flat_map(|analysis| break_even::locations(analysis.figure));
-    notes.extend(others.map(|sentence| sentence.to_string()));
-    let caveat = reliability::implausibility(main).or(caveat);
-    let sentences = sentences.iter().chain(&caveat).map(Sentence::to_string).collect();
-    AnswerText { sentences, has_caveat: caveat.is_some(), results, table, terminal_table, notes }
+    notes.extend(figures[1..].iter().flat_map(|analysis| break_even::locations(analysis.figure)));
+    AnswerText { sentences, has_caveat, results, table, terminal_table, notes, printed }
 }
 
-/// False if `figure` stands in for a main figure that is not drawn, and plots another metric than
-/// the one that the file's sentences name.
-fn plots_main_metric(experiment: &Experiment, figure: &Figure) -> bool {
-    let specs = &experiment.figures;
-    let id = ids::without_peak(&figure.id).unwrap_or(&figure.id);
-    let main = specs.iter().find(|spec| spec.adjusted.paper).or(specs.first());
-    let drawn = specs.iter().find(|spec| spec.id == id);
-    main.zip(drawn).is_none_or(|(main, drawn)| main.y == drawn.y)
-}
-
-/// The answer of an experiment that repeats a publication or asks for agreement; None for any
-/// other.
-fn special_answer(
-    figures: &[&FigureAnalysis<'_>],
-    points: &[&Point<'_>],
-    blocks: &Blocks<'_>,
-) -> Option<Draft> {
-    let figures: Vec<&Figure> = figures.iter().map(|analysis| analysis.figure).collect();
-    let draft = break_even::answer(figures[0])
-        .or_else(|| published::thesis(&figures, points))
-        .or_else(|| published::flexraft(&figures))
-        .or_else(|| agreement::answer(&figures))?;
-    Some(Draft { caveat: blocks.caveat().map(Written::sentence), ..draft })
-}
-
-/// The answer that the experiment file has written; None if none of its blocks applies.
+/// The answer that is written for the question of the experiment; None if it has none, or if the run
+/// lacks its numbers.
 fn written_answer(evidence: Evidence<'_>, blocks: &Blocks<'_>) -> Option<Draft> {
-    let Decision { block, statement, caveat } = Decision::new(blocks)?;
-    let id = block.comparison.as_ref().map(|(dataset, _)| &dataset.figure.id);
-    let named = evidence.figures.iter().find(|analysis| Some(&analysis.figure.id) == id);
-    let shown = named.unwrap_or(&evidence.figures[0]);
-    let (table, notes) = table::build(shown.written_datasets(), Some(block.wording));
-    Some(Draft { sentences: vec![statement], caveat, table, terminal_table: None, notes })
-}
-
-/// The answer of a section with stacked bars; None for any other experiment.
-fn stages_answer(evidence: Evidence<'_>) -> Option<Draft> {
-    let main = evidence.figures[0];
-    let sentences = stages::sentences(main.figure);
-    if !evidence.experiment.is_section || sentences.is_empty() {
-        return None;
-    }
-    let (table, notes) = table::build(&main.datasets, None);
-    Some(Draft { sentences, table, notes, ..Draft::default() })
-}
-
-/// A sentence for each system, and the table of the sweep or else that of the main figure.
-fn generic_answer(evidence: Evidence<'_>, blocks: &Blocks<'_>) -> Draft {
-    let Evidence { contrasts, figures, .. } = evidence;
+    let figures: Vec<&Figure> = evidence.figures.iter().map(|analysis| analysis.figure).collect();
     let main = figures[0];
-    let mut sentences = generic::sentences(contrasts, &main.datasets[0]);
-    // A written caveat speaks of the systems of the written answer.
-    let written =
-        if blocks.answers.is_empty() { blocks.caveat().map(Written::sentence) } else { None };
-    let weakness = contrasts.systems.iter().find_map(|contrast| {
-        Some(caveats::weakness(contrast.weakness?, &contrast.subject, &contrast.reference))
-    });
-    let overload = generic::overload(&contrasts.offered_loads, &main.datasets[0]);
-    let mut caveat = written.or(weakness);
-    if caveat.is_some() {
-        sentences.extend(overload);
-    } else {
-        caveat = overload.or_else(|| generic::advice(contrasts));
-    }
-    let mut draft = Draft { sentences, caveat, ..Draft::default() };
-    match evidence.sweep_table {
-        Some(sweep_table) => {
-            let narrow = sweep_table.narrow();
-            draft.table = Some(narrow.table);
-            draft.terminal_table = Some(narrow.grouped);
-            draft.notes = narrow.notes;
+    match *evidence.experiment {
+        _ if !BreakEvenPanel::all(main).is_empty() => break_even::answer(main),
+        Experiment { is_beside_thesis: true, .. } => published::thesis(&figures, evidence.points),
+        Experiment { is_beside_flexraft: true, .. } => published::flexraft(&figures),
+        Experiment { tolerance: Some(tolerance), .. } => agreement::answer(&figures, tolerance),
+        Experiment { is_section: true, .. }
+            if !blocks.has_answers() && matches!(main.first_panel().plot, Plot::Stacked(_)) =>
+        {
+            Some(stages::answer(evidence.figures[0]))
         }
-        None => (draft.table, draft.notes) = table::build(&main.datasets, None),
+        _ => blocks.answer(),
     }
-    draft.notes.extend(generic::common_routes(evidence.points));
-    draft.notes.extend(reliability::provenance(main.figure));
-    draft
-}
-
-/// The note on a block that names a system which the run lacks.
-fn unknown_system(figures: &[&FigureAnalysis<'_>], blocks: &Blocks<'_>) -> Option<String> {
-    let datasets: Vec<&Dataset<'_>> =
-        figures.iter().flat_map(|analysis| &analysis.datasets).collect();
-    let name = blocks.unknown_system(&datasets)?;
-    let known: Vec<&str> = datasets[0].systems.iter().map(|system| &*system.name).collect();
-    Some(format!("The file's sentences name '{name}', but the series are {}.", listed(&known)))
 }

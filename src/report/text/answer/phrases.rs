@@ -1,26 +1,57 @@
 //! The ratios, scenarios and values of a dataset, as sentences and tables name them.
 
-use crate::analysis::dataset::{Condition, Dataset, Measure, Observation};
+use crate::analysis::comparison::Outcome;
+use crate::analysis::dataset::{Condition, Dataset, Measure};
 use crate::figures::Plot;
-use crate::format::{Bounded, amount_text, factor_text, number_text};
-use crate::names::{condition_text, event_phrase};
+use crate::format::{Bounded, amount_text, factor_text, listed, number_text};
+use crate::names::{condition_text, event_phrase, given_text, parameter_text};
 use distkv_experiment::figure::PERCENTILE;
+use distkv_experiment::language::decimal;
 use distkv_experiment::quantity::Unit;
+use distkv_experiment::text;
 use serde_json::Value;
 
-/// The least and the greatest of some ratios, each followed by `sign`: `2.5x to 2.9x`.
-pub fn factors(ratios: impl Iterator<Item = f64> + Clone, bounded: Bounded, sign: &str) -> String {
+/// What follows the number of a factor.
+#[derive(Clone, Copy)]
+pub enum Sign {
+    None,
+    Times,
+}
+
+impl Sign {
+    fn after(self, number: String) -> String {
+        match self {
+            Self::None => number,
+            Self::Times => text!("factor", number = number),
+        }
+    }
+}
+
+/// The range between two texts, or one of them if they are equal.
+pub fn range(low: String, high: String) -> String {
+    if low == high { low } else { text!("range", low = low, high = high) }
+}
+
+/// The least and the greatest of some ratios: `2.5x to 2.9x`.
+pub fn factors(ratios: &[f64], bounded: Bounded, sign: Sign) -> String {
     let text = |ratio: f64| {
-        if ratio.is_finite() { factor_text(ratio) + sign } else { format!("\u{221e}{sign}") }
+        sign.after(if ratio.is_finite() { factor_text(ratio) } else { "\u{221e}".to_owned() })
     };
-    let least = text(ratios.clone().fold(f64::INFINITY, f64::min));
-    let greatest = text(ratios.fold(f64::NEG_INFINITY, f64::max));
-    let range = if least == greatest { least } else { format!("{least} to {greatest}") };
+    let least = ratios.iter().copied().fold(f64::INFINITY, f64::min);
+    let greatest = ratios.iter().copied().fold(f64::NEG_INFINITY, f64::max);
+    let range = range(text(least), text(greatest));
     match bounded {
         Bounded::Exact => range,
-        Bounded::AtLeast => format!("at least {range}"),
-        Bounded::AtMost => format!("at most {range}"),
+        Bounded::AtLeast => text!("answer-at-least", range = range),
+        Bounded::AtMost => text!("answer-at-most", range = range),
     }
+}
+
+/// The range of the ratios of `outcomes`, which says so if all are bounds on the same side.
+pub fn ratios(outcomes: &[&Outcome], sign: Sign) -> String {
+    let are_all = |bounded| outcomes.iter().all(|outcome| outcome.ratio.bounded == bounded);
+    let values: Vec<f64> = outcomes.iter().map(|outcome| outcome.ratio.value()).collect();
+    factors(&values, Bounded::new(are_all(Bounded::AtLeast), are_all(Bounded::AtMost)), sign)
 }
 
 /// What the values of a dataset are, without an article or a unit.
@@ -32,8 +63,8 @@ pub fn measure(dataset: &Dataset<'_>) -> String {
     };
     match dataset.measure {
         Measure::Metric | Measure::Ratio => name,
-        Measure::Median => format!("median {name}"),
-        Measure::ServedLoad => "highest sustained load".to_owned(),
+        Measure::Median => text!("answer-median", what = name),
+        Measure::ServedLoad => text!("answer-served-load"),
     }
 }
 
@@ -45,84 +76,78 @@ pub fn unit(dataset: &Dataset<'_>) -> Unit {
     }
 }
 
-/// A value of a dataset with its unit.
-pub fn value(dataset: &Dataset<'_>, value: f64) -> String {
+/// A value of a dataset with its unit, or with `sign` if it is a factor.
+pub fn value(dataset: &Dataset<'_>, value: f64, sign: Sign) -> String {
     let unit = unit(dataset);
     if unit == Unit::Times {
-        factor_text(value)
+        sign.after(factor_text(value))
     } else if unit == Unit::PerByte {
-        number_text(value)
+        sign.after(number_text(value))
     } else {
         amount_text(value, unit)
     }
-}
-
-/// The value of an observation with its unit, and with its sign if it is a lower bound.
-pub fn observed_value(dataset: &Dataset<'_>, observation: &Observation<'_>) -> String {
-    let bounded = Bounded::new(observation.is_lower_bound(), false);
-    format!("{}{}", bounded.sign(), value(dataset, observation.value()))
 }
 
 /// A scenario as it follows the word "at": `1 % packet loss and 16 KiB`.
 pub fn scenario(dataset: &Dataset<'_>, conditions: &[Condition]) -> String {
     if !conditions.is_empty() {
         let texts: Vec<String> = conditions.iter().map(|part| condition(dataset, part)).collect();
-        return texts.join(" and ");
+        return listed(&texts);
     }
     let x_axis = dataset.x_axis();
     match Condition::from_axis(x_axis, 0) {
         Some(x) if !x_axis.key.is_empty() && x_axis.values.len() == 1 => condition(dataset, &x),
-        Some(_) | None => "this point".to_owned(),
+        Some(_) | None => text!("answer-this-point"),
     }
 }
 
-/// The `conditions` with their prepositions, each after a space: ` in workload A with 8 clients`.
-pub fn circumstances(dataset: &Dataset<'_>, conditions: &[Condition]) -> String {
-    let mut text = String::new();
-    let mut previous = "";
-    for part in conditions {
-        let (preposition, phrase) = match part {
-            Condition::Phase { event: None, .. } => ("at", condition(dataset, part)),
-            Condition::Phase { .. } => ("after", condition(dataset, part)),
-            Condition::Parameter { key, value, .. } => match key.as_str() {
-                PERCENTILE => ("at", condition(dataset, part)),
-                "workload" => ("in", condition(dataset, part)),
-                "label" => ("for", condition(dataset, part)),
-                _ => ("with", condition_text(key, value)),
-            },
-        };
-        let word = if preposition == previous { "and" } else { preposition };
-        text = format!("{text} {word} {phrase}");
-        previous = preposition;
-    }
-    text
+/// The `conditions` as adverbials: `in workload A with 8 clients`. It is empty without any.
+pub fn place(dataset: &Dataset<'_>, conditions: &[Condition]) -> String {
+    let adverbials: Vec<(&str, String)> =
+        conditions.iter().map(|part| adverbial(dataset, part)).collect();
+    let groups = adverbials.chunk_by(|left, right| left.0 == right.0).map(|group| {
+        let texts: Vec<&String> = group.iter().map(|(_, text)| text).collect();
+        text!(group[0].0, conditions = listed(&texts))
+    });
+    groups.collect::<Vec<_>>().join(" ")
+}
+
+/// The id of the message that makes an adverbial of `part`, and the text for its placeholder.
+fn adverbial(dataset: &Dataset<'_>, part: &Condition) -> (&'static str, String) {
+    let id = match part {
+        Condition::Phase { event: None, .. } => "place-at",
+        Condition::Phase { .. } => "place-after-event",
+        Condition::Parameter { key, value, .. } => match key.as_str() {
+            PERCENTILE => "place-at",
+            "workload" => "place-in-workload",
+            "label" => "place-for-case",
+            _ => return ("place-with", condition_text(key, value)),
+        },
+    };
+    (id, condition(dataset, part))
 }
 
 /// A condition with as many words as it needs apart from its axis.
 pub fn condition(dataset: &Dataset<'_>, condition: &Condition) -> String {
     match condition {
-        Condition::Phase { event: None, .. } => "the start".to_owned(),
+        Condition::Phase { event: None, .. } => text!("answer-first-phase"),
         Condition::Phase { event: Some(event), .. } => event_phrase(event),
-        Condition::Parameter { key, value, text } => parameter(dataset, key, value, text),
+        Condition::Parameter { key, value, .. } => parameter(dataset, key, value),
     }
 }
 
-fn parameter(dataset: &Dataset<'_>, key: &str, value: &Value, text: &str) -> String {
+fn parameter(dataset: &Dataset<'_>, key: &str, value: &Value) -> String {
+    let default = parameter_text(key, value);
+    let shown = given_text(dataset.style(), value, default.clone());
     match key {
-        PERCENTILE => format!("p{}", value.as_f64().unwrap_or_default()),
-        "value_bytes" => text.to_owned(),
+        PERCENTILE => format!("p{}", decimal(value.as_f64().unwrap_or_default())),
         "label" => match &dataset.style().x.label {
-            Some(axis_label) if dataset.x_axis().key == key => {
-                // An amount such as `10 MB` is a value of the axis, and anything else a name.
-                let (number, unit) = text.split_once(' ').unwrap_or_default();
-                if number.parse::<f64>().is_ok() && !unit.contains(' ') {
-                    format!("a {axis_label} of {text}")
-                } else {
-                    format!("{text} ({axis_label})")
-                }
+            Some(axis) if dataset.x_axis().key == key => {
+                text!("answer-case-on-axis", case = shown, axis = axis)
             }
-            Some(_) | None => format!("the case '{text}'"),
+            Some(_) | None => text!("answer-case", case = shown),
         },
+        _ if key == "value_bytes" || shown != default => shown,
         _ => condition_text(key, value),
     }
 }

@@ -1,35 +1,32 @@
 //! The answer of a section whose figure has stacked bars: the largest part of each bar.
 
-use super::sentence::Sentence;
+use super::{Draft, table};
+use crate::analysis::figure::FigureAnalysis;
 use crate::figures::{Figure, Panel, Plot, Stack, StackedBars};
 use crate::format::{amount_text, capitalised, listed};
+use crate::trials::ParameterList;
+use distkv_experiment::text;
 
-/// A sentence for each panel, and one on the first part. Empty unless `figure` has stacked bars.
-pub fn sentences(figure: &Figure) -> Vec<Sentence> {
-    let mut sentences = Vec::new();
-    let mut first_part: Option<(&str, f64)> = None;
-    for panel in &figure.panels {
-        let Plot::Stacked(bars) = &panel.plot else { return Vec::new() };
-        for stack in panel.stacks() {
-            let most = first_part.map_or(0.0, |(_, most)| most);
-            first_part = Some((&bars.parts[0], percent(stack, 0).max(most)));
-        }
-        let clauses = largest_parts(panel, bars);
-        sentences.push(Sentence::new(match &panel.label {
-            Some(label) => format!("At {}, the largest stage is {clauses}", label.name),
-            None => format!("The largest stage is {clauses}"),
-        }));
-    }
-    if let Some((name, most)) = first_part {
-        let text = format!("{} takes at most {:.0} % of any total", capitalised(name), most.ceil());
-        sentences.push(Sentence::new(text));
-    }
+pub(super) fn answer(main: &FigureAnalysis<'_>) -> Draft {
+    let (table, notes) = table::build(&main.datasets, &[], &ParameterList::default());
+    Draft { sentences: sentences(main.figure), table, notes, ..Draft::default() }
+}
+
+/// The sentences of each panel, and one on the first part.
+fn sentences(figure: &Figure) -> Vec<String> {
+    let Plot::Stacked(bars) = &figure.first_panel().plot else { return Vec::new() };
+    let mut sentences: Vec<String> =
+        figure.panels.iter().flat_map(|panel| largest_parts(panel, bars)).collect();
+    let stacks = figure.panels.iter().flat_map(Panel::stacks);
+    let most = stacks.map(|stack| percent(stack, 0)).fold(0.0, f64::max).ceil();
+    sentences.push(capitalised(&text!("stages-first", stage = &bars.parts[0], percent = most)));
     sentences
 }
 
-/// Each part that is the largest of some bar, with these bars.
-fn largest_parts(panel: &Panel, bars: &StackedBars) -> String {
-    let mut clauses = Vec::new();
+/// A sentence for each part that is the largest of some bar.
+fn largest_parts(panel: &Panel, bars: &StackedBars) -> Vec<String> {
+    let id = if panel.label.is_some() { "stages-largest-in-panel" } else { "stages-largest" };
+    let mut sentences = Vec::new();
     for (part, name) in bars.parts.iter().enumerate() {
         let is_largest = |&stack: &Stack<'_>| {
             (0..bars.parts.len()).all(|other| percent(stack, other) <= percent(stack, part))
@@ -37,10 +34,10 @@ fn largest_parts(panel: &Panel, bars: &StackedBars) -> String {
         let stacks = panel.stacks().into_iter().filter(is_largest);
         let shares: Vec<String> = stacks.map(|stack| share(panel, bars, stack, part)).collect();
         if !shares.is_empty() {
-            clauses.push(format!("{name}, with {}", listed(&shares)));
+            sentences.push(text!(id, panel = panel.name(), stage = name, shares = listed(&shares)));
         }
     }
-    clauses.join(", or ")
+    sentences
 }
 
 /// Such as "60 % of 2.5 ms for EC 3+2".
@@ -51,7 +48,7 @@ fn share(panel: &Panel, bars: &StackedBars, stack: Stack<'_>, part: usize) -> St
         several => format!("{}, {position}", several[stack.total.series].legend),
     };
     let total = amount_text(stack.total.y.value(), bars.quantity.unit);
-    format!("{:.0} % of {total} for {bar}", percent(stack, part))
+    text!("stages-share", percent = percent(stack, part).round(), total = total, system = bar)
 }
 
 /// The share of one part in the height of its bar.
@@ -84,7 +81,6 @@ mod tests {
             results.push(result);
         }
         let found = sentences(&figure(&experiments[0], &results));
-        let texts: Vec<String> = found.iter().map(Sentence::to_string).collect();
-        insta::assert_snapshot!(texts.join("\n"));
+        insta::assert_snapshot!(found.join("\n"));
     }
 }

@@ -1,26 +1,29 @@
 //! The small table of an answer: the values of a figure without their intervals.
 
 use super::phrases;
-use super::written::wanted_values;
 use crate::analysis::comparison::Outcome;
 use crate::analysis::dataset::{Condition, Dataset, Measure, Observation};
 use crate::format::table::{Field, Pivot, TERMINAL_WIDTH, Table};
 use crate::format::{LargerUnit, capitalised, number_text, ratio_number, with_unit};
 use crate::names::{event_name, legend_name};
 use crate::trials::{Note, ParameterList};
-use distkv_experiment::Wording;
+use distkv_experiment::text;
 use std::collections::BTreeSet;
 
 /// It stands before a value with flaws.
 const FLAW_MARK: &str = "\u{2020}";
 
 /// The table of a figure's datasets, and the notes on its marks. If each panel has a metric of its own,
-/// `block` may select panels and scenarios.
-pub fn build(datasets: &[Dataset<'_>], block: Option<&Wording>) -> (Option<Table>, Vec<String>) {
+/// `columns` may select panels, and `at` scenarios.
+pub fn build(
+    datasets: &[Dataset<'_>],
+    columns: &[String],
+    at: &ParameterList,
+) -> (Option<Table>, Vec<String>) {
     let Some(first) = datasets.first() else { return (None, Vec::new()) };
     let mut builder = Builder::default();
     if first.panel.is_some() {
-        builder.add_metrics(datasets, block.unwrap_or(&Wording::default()));
+        builder.add_metrics(datasets, columns, at);
     } else if first.scenarios.len() == 1 {
         builder.add_values_and_ratios(first);
     } else {
@@ -51,20 +54,19 @@ struct Heading {
 }
 
 impl Builder {
-    /// Adds a column for each metric that `block` selects.
-    fn add_metrics(&mut self, datasets: &[Dataset<'_>], block: &Wording) {
-        let at = wanted_values(block);
+    /// Adds a column for each metric among `columns`, or for all if that is empty.
+    fn add_metrics(&mut self, datasets: &[Dataset<'_>], columns: &[String], at: &ParameterList) {
         let mut quantities = BTreeSet::new();
         for dataset in datasets {
             let Some(label) = &dataset.first_panel().label else { continue };
-            if block.columns.is_empty() || block.columns.iter().any(|name| label.value == *name) {
-                self.add_metric(dataset, &label.name, &at);
+            if columns.is_empty() || columns.iter().any(|name| label.value == *name) {
+                self.add_metric(dataset, &label.name, at);
                 quantities.insert(with_unit(&phrases::measure(dataset), phrases::unit(dataset)));
             }
         }
         let first = &datasets[0];
         let selected: Vec<usize> =
-            (0..first.scenarios.len()).filter(|scenario| first.is_at(*scenario, &at)).collect();
+            (0..first.scenarios.len()).filter(|scenario| first.is_at(*scenario, at)).collect();
         if let [only] = selected[..] {
             self.corner = phrases::scenario(first, &first.scenarios[only]);
         } else if quantities.len() == 1 {
@@ -94,7 +96,7 @@ impl Builder {
         if dataset.measure == Measure::Ratio {
             return;
         }
-        let column = format!("relative to {}", short_baseline_name(dataset));
+        let column = text!("answer-relative-column", baseline = short_baseline_name(dataset));
         for observation in &dataset.observations {
             let Some(Outcome { ratio, .. }) = Outcome::new(dataset, observation, None) else {
                 continue;
@@ -118,7 +120,7 @@ impl Builder {
         let first = dataset.scenarios.first().and_then(|conditions| conditions.first());
         let has_cases = first.is_some_and(|condition| condition.is_of("label"));
         self.corner = match &dataset.style().x.label {
-            Some(label) if has_cases => format!("{} by {label}", heading.text),
+            Some(label) if has_cases => text!("answer-by-case", what = heading.text, axis = label),
             Some(_) | None => heading.text,
         };
     }
@@ -180,7 +182,11 @@ impl Heading {
     fn new(dataset: &Dataset<'_>) -> Self {
         let what = phrases::measure(dataset);
         if dataset.measure == Measure::Ratio {
-            let text = format!("{what} relative to {}", short_baseline_name(dataset));
+            let text = text!(
+                "answer-relative-heading",
+                what = what,
+                baseline = short_baseline_name(dataset)
+            );
             return Self { text, factor: 1.0 };
         }
         let unit = phrases::unit(dataset);
@@ -227,6 +233,9 @@ fn row_name(
     name
 }
 
-fn short_baseline_name<'a>(dataset: &Dataset<'a>) -> &'a str {
-    if dataset.has_several_baselines() { "the baseline" } else { dataset.baseline_name() }
+fn short_baseline_name(dataset: &Dataset<'_>) -> String {
+    if dataset.has_several_baselines() {
+        return text!("answer-baseline");
+    }
+    dataset.baseline_name().to_owned()
 }

@@ -1,199 +1,130 @@
-//! A sentence with placeholders in braces, which a comparison fills.
+//! Fills the placeholders in the sentences of an experiment file.
 
-use super::phrases;
-use super::sentence::Sentence;
+use super::phrases::{self, Sign};
 use crate::analysis::comparison::{Comparison, Outcome};
 use crate::analysis::dataset::{Condition, Dataset};
 use crate::comparisons::Standing;
-use crate::format::Bounded;
+use crate::format::{Bounded, capitalised, listed};
+use crate::trials::ParameterList;
+use distkv_experiment::text;
 
 /// More points than these are counted instead of listed.
 const LISTED_POINTS_MAX: usize = 3;
 
-#[derive(Debug)]
-pub struct Template {
-    parts: Vec<Part>,
-    ending: String,
+/// What the placeholders of one block stand for.
+#[derive(Clone, Copy)]
+pub struct Placeholders<'a> {
+    pub dataset: &'a Dataset<'a>,
+    /// The values that the block selects.
+    pub at: &'a ParameterList,
+    pub comparison: &'a Comparison,
 }
 
-#[derive(Debug)]
-enum Part {
-    Text(String),
-    Placeholder(Placeholder),
-}
-
-#[derive(Clone, Copy, Debug, PartialEq, Eq)]
-enum Placeholder {
-    Of,
-    Over,
-    Ratio,
-    Best,
-    BestAt,
-    Worst,
-    WorstAt,
-    Lowest,
-    LowestAt,
-    Highest,
-    HighestAt,
-    From,
-    Value,
-    OverValue,
-    What,
-    OthersAt,
-}
-
-impl Template {
-    /// A name in braces that is no placeholder stays as it is.
-    pub fn parse(text: &str) -> Self {
-        let Sentence { body, ending } = Sentence::parse(text);
-        let mut pieces = body.split('{');
-        let mut parts = vec![Part::Text(pieces.next().unwrap_or_default().to_owned())];
-        for piece in pieces {
-            let (name, rest) = piece.split_once('}').unwrap_or((piece, ""));
-            parts.push(match Placeholder::from_name(name) {
-                Some(placeholder) => Part::Placeholder(placeholder),
-                None => Part::Text(format!("{{{name}}}")),
-            });
-            parts.push(Part::Text(rest.to_owned()));
-        }
-        Self { parts, ending }
-    }
-
-    /// True if it speaks of the worst point, or of those at which the subject is not ahead.
-    pub fn mentions_weak_points(&self) -> bool {
-        use Placeholder::{Lowest, OthersAt, Worst, WorstAt};
-        let is_weak =
-            |part: &Part| matches!(part, Part::Placeholder(Worst | WorstAt | Lowest | OthersAt));
-        self.parts.iter().any(is_weak)
-    }
-
-    pub fn fill(&self, dataset: &Dataset<'_>, comparison: &Comparison) -> Sentence {
-        let mut body = String::new();
-        for (index, part) in self.parts.iter().enumerate() {
-            match part {
-                Part::Text(text) => body.push_str(text),
-                Part::Placeholder(placeholder) => {
-                    // The sign of a factor belongs to both ends of a range: "2.5x to 2.9x".
-                    let is_factor = self.parts.get(index + 1).is_some_and(Part::starts_with_x);
-                    let sign = if is_factor { "x" } else { "" };
-                    let text = placeholder.text(dataset, comparison, sign);
-                    body.push_str(text.strip_suffix(sign).unwrap_or(&text));
-                }
+impl Placeholders<'_> {
+    /// Returns `template` with its placeholders filled. Any other name in braces stays as it is.
+    pub fn fill(&self, template: &str) -> String {
+        let mut filled = String::new();
+        let mut rest = template;
+        while let Some((before, inside)) = rest.split_once('{')
+            && let Some((name, after)) = inside.split_once('}')
+        {
+            filled.push_str(before);
+            rest = after;
+            let mut text = self.text(name, Sign::None).unwrap_or_else(|| format!("{{{name}}}"));
+            // The sign of a factor belongs to both ends of a range: "2.5x to 2.9x".
+            if let Some(unsigned) = after.strip_prefix(['x', '\u{d7}'])
+                && let Some(factor) = self.factor(name, Sign::Times)
+            {
+                (text, rest) = (factor, unsigned);
             }
+            let begins_sentence = filled.is_empty() || filled.ends_with(". ");
+            filled.push_str(&if begins_sentence { capitalised(&text) } else { text });
         }
-        body.push_str(&self.noise_clause(comparison));
-        Sentence { body, ending: self.ending.clone() }
-    }
-
-    /// The lowest and the highest ratio are quoted whatever their intervals are. Returns a clause
-    /// that names those which do not differ significantly from 1, or an empty string.
-    fn noise_clause(&self, comparison: &Comparison) -> String {
-        let mut ratios = Vec::new();
-        for part in &self.parts {
-            let point = if matches!(part, Part::Placeholder(Placeholder::Lowest)) {
-                comparison.lowest()
-            } else if matches!(part, Part::Placeholder(Placeholder::Highest)) {
-                comparison.highest()
-            } else {
-                continue;
-            };
-            if point.standing() == Standing::Uncertain {
-                ratios.push(ratio_range(&[point], "x"));
-            }
-        }
-        ratios.dedup();
-        match ratios.as_slice() {
-            [] => String::new(),
-            [ratio] => format!(", although {ratio} is within the noise"),
-            [..] => ", although both ratios are within the noise".to_owned(),
+        filled.push_str(rest);
+        match self.noise_remark(template) {
+            Some(remark) => format!("{filled} {remark}"),
+            None => filled,
         }
     }
-}
 
-impl Part {
-    fn starts_with_x(&self) -> bool {
-        matches!(self, Self::Text(text) if text.starts_with('x'))
-    }
-}
-
-impl Placeholder {
-    fn from_name(name: &str) -> Option<Self> {
-        Some(match name {
-            "of" => Self::Of,
-            "over" => Self::Over,
-            "ratio" => Self::Ratio,
-            "best" => Self::Best,
-            "best_at" => Self::BestAt,
-            "worst" => Self::Worst,
-            "worst_at" => Self::WorstAt,
-            "lowest" => Self::Lowest,
-            "lowest_at" => Self::LowestAt,
-            "highest" => Self::Highest,
-            "highest_at" => Self::HighestAt,
-            "from" => Self::From,
-            "value" => Self::Value,
-            "over_value" => Self::OverValue,
-            "what" => Self::What,
-            "others_at" => Self::OthersAt,
-            _ => return None,
-        })
-    }
-
-    /// `sign` follows each factor.
-    fn text(self, dataset: &Dataset<'_>, comparison: &Comparison, sign: &str) -> String {
+    /// The text of the placeholder `name`, in which `sign` follows each factor.
+    pub fn text(&self, name: &str, sign: Sign) -> Option<String> {
+        let Self { dataset, comparison, .. } = *self;
         // A side of the best point is a lower bound if it makes the ratio this `bound`.
         let value = |value: f64, bound: Bounded| {
             let bounded = Bounded::new(comparison.best().ratio.bounded == bound, false);
-            format!("{}{}", bounded.sign(), phrases::value(dataset, value))
+            format!("{}{}", bounded.sign(), phrases::value(dataset, value, sign))
         };
-        match self {
-            Self::Of => comparison.subject.clone(),
-            Self::Over => comparison.reference.clone(),
-            Self::Ratio => ratio_range(&comparison.deciding_points(), sign),
-            Self::Best => ratio_range(&[comparison.best()], sign),
-            Self::BestAt => point_text(dataset, comparison, comparison.best()),
-            Self::Worst => ratio_range(&[comparison.worst()], sign),
-            Self::WorstAt => point_text(dataset, comparison, comparison.worst()),
-            Self::Lowest => ratio_range(&[comparison.lowest()], sign),
-            Self::LowestAt => point_text(dataset, comparison, comparison.lowest()),
-            Self::Highest => ratio_range(&[comparison.highest()], sign),
-            Self::HighestAt => point_text(dataset, comparison, comparison.highest()),
-            Self::From => {
+        Some(match name {
+            "of" => comparison.subject.clone(),
+            "over" => comparison.reference.clone(),
+            "what" => phrases::measure(dataset),
+            "at" => self.selected_conditions(),
+            "best_at" => self.place(comparison.best()),
+            "worst_at" => self.place(comparison.worst()),
+            "lowest_at" => self.place(comparison.lowest()),
+            "highest_at" => self.place(comparison.highest()),
+            "others_at" => self.places_not_ahead(),
+            "from" => {
                 let conditions = &comparison.deciding_points()[0].conditions;
                 phrases::scenario(dataset, conditions.get(..1).unwrap_or_default())
             }
-            Self::Value => value(comparison.best().value, Bounded::AtLeast),
-            Self::OverValue => value(comparison.best().reference_value, Bounded::AtMost),
-            Self::What => phrases::measure(dataset),
-            Self::OthersAt => points_not_ahead(dataset, comparison),
+            "value" => value(comparison.best().value, Bounded::AtLeast),
+            "over_value" => value(comparison.best().reference_value, Bounded::AtMost),
+            _ => self.factor(name, sign)?,
+        })
+    }
+
+    /// None unless the placeholder `name` stands for a ratio or a range of them.
+    fn factor(&self, name: &str, sign: Sign) -> Option<String> {
+        let comparison = self.comparison;
+        let points = match name {
+            "ratio" => comparison.deciding_points(),
+            "best" => vec![comparison.best()],
+            "worst" => vec![comparison.worst()],
+            "lowest" => vec![comparison.lowest()],
+            "highest" => vec![comparison.highest()],
+            _ => return None,
+        };
+        Some(phrases::ratios(&points, sign))
+    }
+
+    /// The lowest and the highest ratio are quoted whatever their intervals are. Returns a sentence
+    /// on those in `template` that do not differ significantly from 1.
+    fn noise_remark(&self, template: &str) -> Option<String> {
+        let comparison = self.comparison;
+        let mut ratios = Vec::new();
+        for (name, point) in
+            [("{lowest}", comparison.lowest()), ("{highest}", comparison.highest())]
+        {
+            if template.contains(name) && point.standing() == Standing::Uncertain {
+                ratios.push(phrases::ratios(&[point], Sign::Times));
+            }
         }
+        ratios.dedup();
+        Some(text!("answer-ratio-is-noise", ratio = ratios.first()?, count = ratios.len()))
     }
-}
 
-/// The range of the ratios of `points`, which says so if all are bounds on the same side.
-fn ratio_range(points: &[&Outcome], sign: &str) -> String {
-    let bounded = Bounded::new(
-        points.iter().all(|point| point.ratio.bounded == Bounded::AtLeast),
-        points.iter().all(|point| point.ratio.bounded == Bounded::AtMost),
-    );
-    phrases::factors(points.iter().map(|point| point.ratio.value()), bounded, sign)
-}
-
-/// The scenario of `point`, without the conditions that all points of `comparison` share.
-fn point_text(dataset: &Dataset<'_>, comparison: &Comparison, point: &Outcome) -> String {
-    let conditions = &point.conditions;
-    let mut varying: Vec<Condition> = conditions.clone();
-    varying.retain(|condition| {
-        comparison.outcomes.iter().any(|other| !other.conditions.contains(condition))
-    });
-    phrases::scenario(dataset, if varying.is_empty() { conditions } else { &varying })
-}
-
-fn points_not_ahead(dataset: &Dataset<'_>, comparison: &Comparison) -> String {
-    let points = comparison.outcomes.iter().filter(|point| point.standing() != Standing::Ahead);
-    let texts: Vec<String> = points.map(|point| point_text(dataset, comparison, point)).collect();
-    if texts.len() > LISTED_POINTS_MAX {
-        return format!("{} points", texts.len());
+    fn selected_conditions(&self) -> String {
+        let mut conditions = Vec::new();
+        for (key, wanted) in self.at.iter() {
+            let values = wanted.as_array().map_or(std::slice::from_ref(wanted), Vec::as_slice);
+            conditions.extend(values.iter().map(|value| Condition::from_parameter(key, value)));
+        }
+        phrases::scenario(self.dataset, &conditions)
     }
-    texts.join(" and at ")
+
+    fn place(&self, point: &Outcome) -> String {
+        phrases::scenario(self.dataset, &self.comparison.own_conditions(point))
+    }
+
+    fn places_not_ahead(&self) -> String {
+        let points = self.comparison.outcomes.iter();
+        let others = points.filter(|point| point.standing() != Standing::Ahead);
+        let places: Vec<String> = others.map(|point| self.place(point)).collect();
+        if places.len() > LISTED_POINTS_MAX {
+            return text!("answer-point-count", count = places.len());
+        }
+        listed(&places)
+    }
 }

@@ -20,9 +20,8 @@ fn answer_from(experiment: &Experiment, figures: &[Figure], trials: &[Trial]) ->
     let analyses: Vec<&FigureAnalysis<'_>> = analyses.iter().collect();
     let table = PointTable::new(trials);
     let points = &table.of(&experiment.id);
-    let contrasts = &Contrasts::from_figure(&analyses[0].datasets[0]);
     let figures = &analyses;
-    answer(Evidence { experiment, figures, points, contrasts, sweep_table: None })
+    answer(Evidence { experiment, figures, points, configurations: None })
 }
 
 /// The answer of `sweep`, with the sentences of `written` if that is given.
@@ -123,7 +122,7 @@ fn an_extreme_ratio_is_marked_if_it_is_within_the_noise() {
     assert_eq!(first_sentence(LossSweep::new(&[("craft", &[1.2, 9.0])])), "From 1.2x to 9.0x.");
     assert_eq!(
         first_sentence(LossSweep::noisy(&[("craft", &[1.2, 9.0])])),
-        "From 1.2x to 9.0x, although 1.2x is within the noise."
+        "From 1.2x to 9.0x. The ratio of 1.2x is within the noise."
     );
 }
 
@@ -259,13 +258,13 @@ fn overloads_and_the_routes_of_a_single_system() {
         let conditions = vec![Condition::from_parameter("offered_ops_per_s", &offered.into())];
         OfferedLoad { conditions, sustaining, overloaded }
     };
-    assert!(generic::overload(&[load(20.0, 0)], dataset).is_none());
+    assert!(sweep::overload(&[load(20.0, 0)], dataset).is_empty());
     let sentences = [
-        generic::overload(&[load(20.0, 0), load(50.0, 1), load(200.0, 2)], dataset).unwrap(),
-        generic::overload(&[load(30.0, 2), load(60.0, 2)], dataset).unwrap(),
-        generic::value_range(dataset, Some("Replication (5x)")),
+        sweep::overload(&[load(20.0, 0), load(50.0, 1), load(200.0, 2)], dataset).join(" "),
+        sweep::overload(&[load(30.0, 2), load(60.0, 2)], dataset).join(" "),
+        sweep::value_range(dataset, Some("Replication (5x)")),
     ];
-    insta::assert_snapshot!(sentences.map(|sentence| sentence.to_string()).join("\n"));
+    insta::assert_snapshot!(sentences.join("\n"));
 }
 
 #[test]
@@ -273,7 +272,7 @@ fn a_route_that_all_trials_share_is_named() {
     let mut results = crate::figures::samples::results(&[(1024, 0.0)]);
     let note = |results: &[distkv_experiment::TrialResult]| {
         let trials = Trial::from_results(results);
-        generic::common_routes(&PointTable::new(&trials).of("X"))
+        sweep::common_routes(&PointTable::new(&trials).of("X"))
     };
     assert_eq!(note(&results), None);
     for result in &mut results {

@@ -1,40 +1,40 @@
 //! The `[[answer]]`, `[[finding]]` and `[[catch]]` blocks of an experiment file, resolved against a
 //! run's figures.
 
-use super::sentence::Sentence;
-use super::template::Template;
-use crate::analysis::comparison::{Comparison, Selection, Trend};
+use super::template::Placeholders;
+use super::{Draft, Evidence, table};
+use crate::analysis::comparison::{Comparison, Trend};
 use crate::analysis::dataset::Dataset;
 use crate::analysis::figure::FigureAnalysis;
-use crate::figures::ids;
-use crate::trials::ParameterList;
-use distkv_experiment::{Experiment, Wording};
+use crate::analysis::selection::Selection;
+use crate::figures::{Figure, ids};
+use crate::format::listed;
+use distkv_experiment::{Experiment, Wording, text};
 
 #[derive(Default)]
 pub struct Blocks<'a> {
-    pub answers: Vec<Block<'a>>,
+    answers: Vec<Block<'a>>,
     findings: Vec<Block<'a>>,
     caveats: Vec<Block<'a>>,
 }
 
 pub struct Block<'a> {
     pub wording: &'a Wording,
-    /// The comparison that it names with its dataset, if the run has its numbers.
-    pub comparison: Option<(&'a Dataset<'a>, Comparison)>,
-    /// Its sentence for the trend of that comparison, if it has one.
-    template: Option<Template>,
-}
-
-/// A sentence of the file that applies to this run.
-#[derive(Clone, Copy)]
-pub enum Written<'a> {
-    Measured { template: &'a Template, dataset: &'a Dataset<'a>, comparison: &'a Comparison },
-    Unmeasured(&'a str),
+    /// The figure that it names, or else the main one.
+    figure: &'a FigureAnalysis<'a>,
+    /// None if the run lacks that figure or its panel.
+    selection: Option<Selection<'a>>,
+    /// None if the run lacks its numbers.
+    comparison: Option<Comparison>,
 }
 
 impl<'a> Blocks<'a> {
-    pub fn resolve(experiment: &'a Experiment, figures: &[&'a FigureAnalysis<'a>]) -> Self {
-        let resolve = |wording| Block::resolve(wording, figures);
+    pub fn resolve(evidence: Evidence<'a>) -> Self {
+        let experiment = evidence.experiment;
+        if !plots_main_metric(experiment, evidence.figures[0].figure) {
+            return Self::default();
+        }
+        let resolve = |wording| Block::resolve(wording, evidence);
         Self {
             answers: experiment.answers.iter().map(resolve).collect(),
             findings: experiment.findings.iter().map(resolve).collect(),
@@ -46,94 +46,90 @@ impl<'a> Blocks<'a> {
         self.answers.iter().chain(&self.findings).chain(&self.caveats)
     }
 
+    pub const fn has_answers(&self) -> bool {
+        !self.answers.is_empty()
+    }
+
+    /// The first answer that applies, with the table of its figure.
+    pub(super) fn answer(&self) -> Option<Draft> {
+        let (block, sentence) =
+            self.answers.iter().find_map(|block| Some((block, block.sentence()?)))?;
+        let at = block.selection.as_ref().map(|selection| selection.at.clone()).unwrap_or_default();
+        let (table, notes) =
+            table::build(block.figure.written_datasets(), &block.wording.columns, &at);
+        Some(Draft { sentences: vec![sentence], table, notes, ..Draft::default() })
+    }
+
     /// The sentences of all findings that apply.
-    pub fn findings(&self) -> impl Iterator<Item = Sentence> {
-        self.findings.iter().filter_map(Block::written).map(Written::sentence)
+    pub fn findings(&self) -> impl Iterator<Item = String> {
+        self.findings.iter().filter_map(Block::sentence)
     }
 
     /// The first caveat that applies.
-    pub fn caveat(&self) -> Option<Written<'_>> {
-        self.caveats.iter().find_map(Block::written)
+    pub fn caveat(&self) -> Option<String> {
+        self.caveats.iter().find_map(Block::sentence)
     }
 
-    /// The first name of a system that no dataset has, and that its block does not expect to lack.
-    pub fn unknown_system(&self, datasets: &[&Dataset<'_>]) -> Option<&'a str> {
-        let has_answer = self.answers.iter().any(|block| block.written().is_some());
-        for Block { wording, .. } in self.answers.iter().chain(&self.caveats) {
-            if wording.unmeasured.is_some() {
-                continue;
-            }
-            for name in wording.of.iter().chain(&wording.over) {
-                // A narrow profile may lack the subject of one answer, and then takes another.
-                let is_optional = has_answer
-                    && self.answers.iter().any(|block| block.wording.of.as_ref() == Some(name));
-                let is_known = datasets.iter().any(|dataset| dataset.system_named(name).is_some());
-                if !is_known && !is_optional {
-                    return Some(name);
-                }
-            }
+    /// The note on the first answer or caveat that names a system which its figure lacks. Sections
+    /// have blocks for systems that a study need not have.
+    pub fn unknown_system(&self, evidence: Evidence<'_>) -> Option<String> {
+        if evidence.experiment.has_general_text() {
+            return None;
         }
-        None
+        // A narrow profile may lack the subject of one answer, and then takes another.
+        let has_answer = self.answers.iter().any(|block| block.sentence().is_some());
+        let answers = if has_answer { &[] } else { self.answers.as_slice() };
+        answers.iter().chain(&self.caveats).find_map(Block::unknown_system)
     }
 }
 
 impl<'a> Block<'a> {
-    fn resolve(wording: &'a Wording, figures: &[&'a FigureAnalysis<'a>]) -> Self {
-        let comparison = named_comparison(wording, figures);
-        let text = comparison.as_ref().and_then(|(_, found)| text_for(wording, found.trend()));
-        Self { wording, comparison, template: text.map(Template::parse) }
+    fn resolve(wording: &'a Wording, evidence: Evidence<'a>) -> Self {
+        let figure = named_figure(wording, evidence.figures);
+        let dataset = figure.and_then(|figure| named_dataset(wording, figure));
+        let selection = dataset.map(|dataset| Selection::new(dataset, evidence.points, wording));
+        let comparison = selection.as_ref().and_then(Selection::comparison);
+        Self { wording, figure: figure.unwrap_or(evidence.figures[0]), selection, comparison }
     }
 
-    /// True if its sentence speaks of the points at which the subject is not ahead.
-    pub fn mentions_weak_points(&self) -> bool {
-        self.template.as_ref().is_some_and(Template::mentions_weak_points)
+    /// None if the run lacks its numbers.
+    pub fn placeholders(&self) -> Option<Placeholders<'_>> {
+        let Selection { dataset, at, .. } = self.selection.as_ref()?;
+        Some(Placeholders { dataset, at, comparison: self.comparison.as_ref()? })
     }
 
     /// None if it has no sentence for what the run shows.
-    pub fn written(&self) -> Option<Written<'_>> {
-        match &self.comparison {
-            Some((dataset, comparison)) => {
-                Some(Written::Measured { template: self.template.as_ref()?, dataset, comparison })
-            }
-            None => self.wording.unmeasured.as_deref().map(Written::Unmeasured),
-        }
+    fn sentence(&self) -> Option<String> {
+        let Some(placeholders) = self.placeholders() else {
+            return self.wording.unmeasured.clone();
+        };
+        Some(placeholders.fill(text_for(self.wording, placeholders.comparison.trend())?))
+    }
+
+    fn unknown_system(&self) -> Option<String> {
+        let selection = self.selection.as_ref()?;
+        let name = selection.unknown_system()?;
+        let known: Vec<&str> =
+            selection.dataset.systems.iter().map(|system| &*system.name).collect();
+        let note = text!("answer-unknown-system", name = name, series = listed(&known));
+        self.wording.unmeasured.is_none().then_some(note)
     }
 }
 
-impl Written<'_> {
-    pub fn sentence(self) -> Sentence {
-        match self {
-            Self::Measured { template, dataset, comparison } => template.fill(dataset, comparison),
-            Self::Unmeasured(text) => Sentence::parse(text),
-        }
-    }
+/// False if `figure` stands in for a main figure that is not drawn, and plots another metric than
+/// the one that the file's sentences name.
+fn plots_main_metric(experiment: &Experiment, figure: &Figure) -> bool {
+    let specs = &experiment.figures;
+    let id = ids::without_peak(&figure.id).unwrap_or(&figure.id);
+    let main = specs.iter().find(|spec| spec.adjusted.paper).or(specs.first());
+    let drawn = specs.iter().find(|spec| spec.id == id);
+    main.zip(drawn).is_none_or(|(main, drawn)| main.y == drawn.y)
 }
 
-/// The values that the `at` of a block asks for.
-pub fn wanted_values(wording: &Wording) -> ParameterList {
-    let values = wording.at.iter();
-    values.map(|(key, value)| (key, serde_json::to_value(value).unwrap_or_default())).collect()
-}
-
-fn named_comparison<'a>(
+fn named_figure<'a>(
     wording: &Wording,
     figures: &[&'a FigureAnalysis<'a>],
-) -> Option<(&'a Dataset<'a>, Comparison)> {
-    let dataset = named_dataset(wording, figures)?;
-    let mut selection = Selection { at: wanted_values(wording), ..Selection::default() };
-    if let Some(name) = &wording.of {
-        selection.subject = Some(dataset.system_named(name)?);
-    }
-    if let Some(name) = &wording.over {
-        selection.reference = Some(dataset.system_named(name)?);
-    }
-    Some((dataset, Comparison::new(dataset, &selection)?))
-}
-
-fn named_dataset<'a>(
-    wording: &Wording,
-    figures: &[&'a FigureAnalysis<'a>],
-) -> Option<&'a Dataset<'a>> {
+) -> Option<&'a FigureAnalysis<'a>> {
     let with_id = |id: &str| figures.iter().copied().find(|analysis| analysis.figure.id == id);
     let id = wording.figure.as_ref().unwrap_or(&figures[0].figure.id);
     let preferred = if wording.below_peak {
@@ -142,9 +138,12 @@ fn named_dataset<'a>(
     } else {
         with_id(&ids::peak(id))
     };
-    let analysis = preferred.or_else(|| with_id(id))?;
-    let Some(column) = &wording.panel else { return analysis.written_datasets().first() };
-    analysis.written_datasets().iter().find(|dataset| {
+    preferred.or_else(|| with_id(id))
+}
+
+fn named_dataset<'a>(wording: &Wording, figure: &'a FigureAnalysis<'a>) -> Option<&'a Dataset<'a>> {
+    let Some(column) = &wording.panel else { return figure.written_datasets().first() };
+    figure.written_datasets().iter().find(|dataset| {
         dataset.first_panel().label.as_ref().is_some_and(|label| label.value == *column)
     })
 }

@@ -91,6 +91,7 @@ impl<'a> Columns<'a> {
             .terminal(Section::System, "system")
             .terminal_fields(self.fields(short_name))
             .terminal_notes(Topic::Bottleneck, notes::common_bottleneck(configurations))
+            .terminal_notes(Topic::Bottleneck, notes::differing_bottlenecks(configurations))
             .terminal_notes(Topic::Simulation, notes::outside_model(configurations))
             .terminal_notes(Topic::Sites, notes::sites(configurations)),
         );

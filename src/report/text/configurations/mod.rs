@@ -12,6 +12,7 @@ mod terminal;
 #[cfg(test)]
 mod tests;
 
+pub use notes::common_bottleneck;
 pub use terminal::{GroupedTable, NarrowTable};
 
 use crate::analysis::configurations::Configurations;

@@ -7,7 +7,7 @@ use crate::points::StorageBasis;
 use crate::trials::Note;
 use distkv_experiment::remarks::LIMITED_BY;
 use distkv_experiment::sites::CREDIT;
-use distkv_experiment::{DiskFailures, Parameters};
+use distkv_experiment::{DiskFailures, Parameters, text};
 use std::collections::BTreeSet;
 
 pub fn disk_failures(disks: DiskFailures) -> String {
@@ -75,23 +75,31 @@ pub fn clients(configurations: &Configurations<'_>) -> String {
     format!("{} {noun}", counts.join(" or "))
 }
 
-/// The resource that has limited the main result of all rows, or else where to find it.
+/// Names the resource that has limited the main result of all rows, if one has.
 pub fn common_bottleneck(configurations: &Configurations<'_>) -> Option<String> {
-    let compares_peaks = configurations.compares_peaks();
+    let [only] = bottlenecks(configurations)[..] else { return None };
+    let id =
+        if configurations.compares_peaks() { "note-peaks-bound" } else { "note-results-bound" };
+    Some(text!(id, bottleneck = only.term()))
+}
+
+pub fn differing_bottlenecks(configurations: &Configurations<'_>) -> Option<String> {
+    (bottlenecks(configurations).len() > 1).then(|| text!("note-bottlenecks-differ"))
+}
+
+/// The distinct bottlenecks of the main results; empty unless each row has one.
+fn bottlenecks(configurations: &Configurations<'_>) -> Vec<Note> {
     let mut bottlenecks = BTreeSet::new();
     for row in &configurations.rows {
-        let notes = row.main_notes(compares_peaks);
+        let notes = row.main_notes(configurations.compares_peaks());
         // The answer has notes of its own on these.
-        if notes.contains(&Note::LOWER_BOUND) || notes.contains(&Note::PEAK_OF_CORES) {
-            return None;
-        }
-        bottlenecks.insert(notes.iter().find(|note| note.key().starts_with(LIMITED_BY))?);
+        let is_limited = notes.contains(&Note::LOWER_BOUND) || notes.contains(&Note::PEAK_OF_CORES);
+        match notes.iter().find(|note| note.key().starts_with(LIMITED_BY)) {
+            Some(note) if !is_limited => bottlenecks.insert(*note),
+            Some(_) | None => return Vec::new(),
+        };
     }
-    let what = if compares_peaks { "peaks" } else { "results" };
-    if bottlenecks.len() > 1 {
-        return Some("The bottlenecks differ, and the table's files name each.".to_owned());
-    }
-    Some(format!("All {what} are {}.", bottlenecks.first()?.term()))
+    bottlenecks.into_iter().collect()
 }
 
 /// What the speedups refer to, if the rows have several baselines.
