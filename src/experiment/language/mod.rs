@@ -166,6 +166,11 @@ pub fn in_english<T>(work: impl FnOnce() -> T) -> T {
     work()
 }
 
+/// Returns true if the built-in catalogue is current.
+pub fn is_english() -> bool {
+    Arc::ptr_eq(&Catalogue::current().0, &Catalogue::english().0)
+}
+
 /// Returns a formatted `number` with the decimal mark of the current catalogue.
 pub fn decimal(number: impl ToString) -> String {
     let number = number.to_string();

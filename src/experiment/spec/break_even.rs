@@ -4,6 +4,7 @@ use super::figure::FigureSpec;
 use super::layout::Layout;
 use crate::model::metric::Metric;
 use crate::model::parameters::Parameters;
+use crate::text;
 use serde_json::json;
 use std::collections::BTreeSet;
 
@@ -35,14 +36,15 @@ pub(super) fn default_figure(
     let is_recorded = |name: &str| {
         name.parse::<Metric>().is_ok_and(|metric| points.iter().any(|point| point.records(&metric)))
     };
-    let (metric, operation) = [("put_mean", "write"), ("get_mean", "read")]
-        .into_iter()
-        .find(|(metric, _)| is_recorded(metric))?;
+    let (metric, title) =
+        [("put_mean", "title-write-break-even"), ("get_mean", "title-read-break-even")]
+            .into_iter()
+            .find(|(metric, _)| is_recorded(metric))?;
     let shown = layout.series.iter().chain([&layout.x]).chain(&layout.facet);
     let series: Vec<&String> = shown.filter(|key| ![X, Y].contains(&key.as_str())).collect();
     let only = if has_unlimited { json!({ X: rates }) } else { json!({}) };
     let block = json!({
-        "id": id, "title": format!("Break-even of the {operation} latency"), "kind": "break_even",
+        "id": id, "title": text!(title), "kind": "break_even",
         "y": metric, "series": series, "only": only, "width": "text",
     });
     Some(serde_json::from_value(block).expect("the block has all that it needs"))

@@ -7,8 +7,9 @@ use super::layout::{Layout, varied};
 use super::{Experiment, PROFILES, SpecError, Values, parameter_names, unknown_key};
 use crate::model::metric::{Metric, Statistic};
 use crate::model::parameters::{Parameter, Parameters};
-use crate::model::quantity;
 use crate::model::trial::Trial;
+use crate::model::{quantity, terms};
+use crate::text;
 use serde_json::json;
 use std::collections::{BTreeMap, BTreeSet};
 
@@ -17,6 +18,7 @@ use std::collections::{BTreeMap, BTreeSet};
 struct Template<'a> {
     /// The end of the figure's id.
     name: &'a str,
+    /// The entry of its title; empty if the name of the metric is the title.
     title: &'a str,
     metric: &'a str,
 }
@@ -27,33 +29,33 @@ const fn template<'a>(name: &'a str, title: &'a str, metric: &'a str) -> Templat
 
 /// The figures of a file without any, as far as its trials record them.
 const FIGURES: [Template<'static>; 27] = [
-    template("capacity", "Maximum sustained load", quantity::CAPACITY_OPS_PER_S),
-    template("throughput", "Throughput", "throughput"),
-    template(GAIN, "Throughput relative to the baseline", "throughput"),
-    template(TIMELINE, "Throughput over time", "throughput"),
-    template("p50", "Median latency", "all_p50"),
-    template("p99", "p99 latency", "all_p99"),
-    template("get-p50", "Median read latency", "get_p50"),
-    template("get-p99", "p99 read latency", "get_p99"),
-    template("put-p50", "Median write latency", "put_p50"),
-    template("put-p99", "p99 write latency", "put_p99"),
-    template("scan-p50", "Median scan latency", "scan_p50"),
-    template("scan-p99", "p99 scan latency", "scan_p99"),
-    template("rmw-p50", "Median read-modify-write latency", "rmw_p50"),
-    template("rmw-p99", "p99 read-modify-write latency", "rmw_p99"),
-    template("latency-distribution", "Latency distribution", "all_latency"),
-    template("storage", "Storage overhead after loading", "records_after_load"),
-    template(SENT, "Network traffic from the leader", "wire_leader"),
-    template("disk", "Storage overhead after the run", "allocated_after_run"),
-    template("cpu", "CPU time per operation", "cpu_per_operation"),
-    template("written", "Bytes written to disk per operation", "bytes_written_per_op"),
-    template("traffic", "Network traffic from all nodes", "wire_per_user_byte"),
-    template("encode", "Encoding throughput with checksums", "encode_speed"),
-    template("decode", "Decoding throughput with reassembly", "decode_speed"),
-    template("library-encode", "Library encoding throughput", quantity::LIBRARY_ENCODE_SPEED),
-    template("library-decode", "Library decoding throughput", quantity::LIBRARY_DECODE_SPEED),
-    template("failover", "Time to the first commit", quantity::FIRST_COMMIT_MS),
-    template("repair", "Repair time", quantity::REPAIR_SECONDS),
+    template("capacity", "title-capacity", quantity::CAPACITY_OPS_PER_S),
+    template("throughput", "title-throughput", "throughput"),
+    template(GAIN, "title-gain", "throughput"),
+    template(TIMELINE, "title-timeline", "throughput"),
+    template("p50", "title-p50", "all_p50"),
+    template("p99", "title-p99", "all_p99"),
+    template("get-p50", "title-get-p50", "get_p50"),
+    template("get-p99", "title-get-p99", "get_p99"),
+    template("put-p50", "title-put-p50", "put_p50"),
+    template("put-p99", "title-put-p99", "put_p99"),
+    template("scan-p50", "title-scan-p50", "scan_p50"),
+    template("scan-p99", "title-scan-p99", "scan_p99"),
+    template("rmw-p50", "title-rmw-p50", "rmw_p50"),
+    template("rmw-p99", "title-rmw-p99", "rmw_p99"),
+    template("latency-distribution", "title-latency-distribution", "all_latency"),
+    template("storage", "title-storage", "records_after_load"),
+    template(SENT, "title-sent", "wire_leader"),
+    template("disk", "title-disk", "allocated_after_run"),
+    template("cpu", "title-cpu", "cpu_per_operation"),
+    template("written", "title-written", "bytes_written_per_op"),
+    template("traffic", "title-traffic", "wire_per_user_byte"),
+    template("encode", "title-encode", "encode_speed"),
+    template("decode", "title-decode", "decode_speed"),
+    template("library-encode", "title-library-encode", quantity::LIBRARY_ENCODE_SPEED),
+    template("library-decode", "title-library-decode", quantity::LIBRARY_DECODE_SPEED),
+    template("failover", "title-failover", quantity::FIRST_COMMIT_MS),
+    template("repair", "title-repair", quantity::REPAIR_SECONDS),
 ];
 /// The parameters that files usually vary. Others, such as `records`, often follow from them.
 const USUAL_AXES: [&str; 10] = [
@@ -181,18 +183,15 @@ impl Experiment {
         }
         for metric in metrics {
             let name = metric.to_string();
-            let title = metric.what();
+            let title = if *metric == Metric::Throughput { "title-throughput" } else { "" };
             figures.extend(self.default_figures(
                 &layout,
                 &points,
-                &[template(&name, &title, &name)],
+                &[template(&name, title, &name)],
             ));
         }
         for figure in &mut figures {
             figure.id += &format!("-by-{}", layout.x.replace('_', "-"));
-            if let Some(first_letter) = figure.title.get_mut(..1) {
-                first_letter.make_ascii_uppercase();
-            }
         }
         Ok(figures)
     }
@@ -251,16 +250,19 @@ impl Experiment {
     ) -> FigureSpec {
         let Template { name, mut title, mut metric } = template;
         if name == GAIN && self.baseline.as_deref() == Some("replicate") {
-            title = "Throughput relative to replication";
+            title = "title-gain-over-replication";
         }
         if name == "storage" && points.iter().all(|point| point.stored_bytes > 0) {
-            title = "Steady-state storage overhead";
+            title = "title-steady-storage";
             metric = "allocated_after_run";
         }
         let id = self.figure_id(name);
-        let is_distribution = metric
-            .parse::<Metric>()
-            .is_ok_and(|metric| matches!(metric.latency(), Some((_, Statistic::Whole))));
+        let metric: Metric = metric.parse().expect("a template names a metric");
+        let title = match title {
+            "" => terms::capitalised(&metric.what()),
+            entry => text!(entry, operation = only_operation(points)),
+        };
+        let is_distribution = matches!(metric.latency(), Some((_, Statistic::Whole)));
         let block = if name == TIMELINE {
             let (series, facet) = layout.without_x(points);
             json!({
@@ -272,21 +274,22 @@ impl Experiment {
             let width = if facet.is_some() { "text" } else { "column" };
             json!({
                 "id": id, "title": title, "kind": "cdf", "y": metric, "series": series,
-                "facet": facet, "width": width, "y_label": "fraction of operations",
+                "facet": facet, "width": width, "y_label": text!("axis-fraction-of-operations"),
             })
         } else {
             let Layout { x, is_continuous, series, facet } = layout;
             let kind = if *is_continuous { "lines" } else { "bars" };
             let width = if facet.is_some() { "text" } else { "column" };
             let x_label = match x.as_str() {
-                "k" => Some("data shards k"),
-                "m" => Some("parity shards m"),
+                "k" => Some(text!("axis-data-shards")),
+                "m" => Some(text!("axis-parity-shards")),
                 _ => None,
             };
-            let title = title_over(x_label.unwrap_or(&axis_name(x)), title, metric, points);
+            let axis = x_label.clone().unwrap_or_else(|| axis_name(x));
+            let title = text!("title-by-axis", title = title, axis = axis);
             let y_label = match name {
-                GAIN => Some("relative throughput"),
-                "storage" | SENT => Some("bytes per user byte"),
+                GAIN => Some(text!("axis-relative-throughput")),
+                "storage" | SENT => Some(text!("axis-bytes-per-user-byte")),
                 _ => None,
             };
             json!({
@@ -354,26 +357,21 @@ fn readable_points(profiled: &[Experiment]) -> Result<Vec<Parameters>, SpecError
 
 /// What the parameter `x` is called in a title.
 fn axis_name(x: &str) -> String {
-    if ["code", "policy", "store"].contains(&x) {
-        "system".to_owned()
-    } else {
-        Parameter::named(x).name_text()
-    }
+    Parameter::named(if ["code", "store"].contains(&x) { "policy" } else { x }).name_text()
 }
 
-/// The `title` of a figure with its `axis`: `Write throughput by packet loss`. A throughput names its
-/// operation if all `points` have only one.
-fn title_over(axis: &str, title: &str, metric: &str, points: &[Parameters]) -> String {
+/// The operation of all `points` if they have only one, and otherwise `all`.
+fn only_operation(points: &[Parameters]) -> &'static str {
     let all_have = |read_share: f64| {
         let has = |point: &Parameters| point.read_share.total_cmp(&read_share).is_eq();
-        metric == "throughput" && points.iter().all(|point| point.workload.is_empty() && has(point))
+        points.iter().all(|point| point.workload.is_empty() && has(point))
     };
     if all_have(0.0) {
-        format!("Write {} by {axis}", title.to_lowercase())
+        quantity::PUT
     } else if all_have(1.0) {
-        format!("Read {} by {axis}", title.to_lowercase())
+        quantity::GET
     } else {
-        format!("{title} by {axis}")
+        quantity::ALL_KINDS
     }
 }
 

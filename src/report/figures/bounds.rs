@@ -8,9 +8,10 @@ use distkv_core::config::NamedPolicy;
 use distkv_core::types::Code;
 use distkv_experiment::cost::CostModel;
 use distkv_experiment::figure::{Adjusted, BoundKind};
+use distkv_experiment::language::in_english;
 use distkv_experiment::metric::Metric;
 use distkv_experiment::quantity::Unit;
-use distkv_experiment::{DISTKV, Parameters, quantity, terms};
+use distkv_experiment::{DISTKV, Parameters, quantity, terms, text};
 use std::collections::{BTreeMap, BTreeSet};
 
 /// A calculated line.
@@ -18,11 +19,11 @@ use std::collections::{BTreeMap, BTreeSet};
 pub struct Bound {
     /// The name in the legend.
     pub name: String,
+    /// The same in English, for programs.
+    pub english_name: String,
     /// True for the ratio of two bounds. That is a model and no limit: a measured ratio exceeds it
     /// whenever the baseline is further from its own bound.
     pub is_ratio: bool,
-    /// True for the bound of full replication.
-    pub is_of_replication: bool,
     /// In the order of x.
     pub points: Vec<BoundPoint>,
 }
@@ -35,37 +36,37 @@ pub struct BoundPoint {
     pub y: f64,
 }
 
-/// The trials of all series at one position of the x axis.
-pub struct TrialsAt<'a> {
+/// A trial at its place on the x axis.
+pub struct Case<'a> {
     pub position: usize,
     pub x: f64,
-    pub trials: Vec<&'a Trial>,
+    pub trial: &'a Trial,
+    /// In a figure of ratios, a trial of the baseline that its measured ratio has.
+    pub baseline: Option<&'a Trial>,
 }
 
-pub const BANDWIDTH_BOUND: &str = "Bandwidth bound";
-pub const ANALYTICAL_MODEL: &str = "Analytical model";
-
 impl Bound {
-    /// A bound that is no ratio, and not that of replication.
-    const fn new(name: String, points: Vec<BoundPoint>) -> Self {
-        Self { name, is_ratio: false, is_of_replication: false, points }
+    /// A bound that is no ratio. `name` is called for each language.
+    fn new(name: impl Fn() -> String, points: Vec<BoundPoint>) -> Self {
+        Self { name: name(), english_name: in_english(&name), is_ratio: false, points }
     }
 
     /// The bandwidth bound of a store that spreads `code` over more nodes than it has shards.
     pub fn of_spread(code: Code, nodes: u8, points: Vec<BoundPoint>) -> Self {
-        let system = terms::code_name(&code.to_string());
-        Self::new(format!("{BANDWIDTH_BOUND}, {system} across {nodes} nodes"), points)
+        let system = || terms::code_name(&code.to_string());
+        Self::new(|| text!("bound-of-spread", system = system(), nodes = nodes), points)
     }
 
     /// Applies the `names` of a figure.
     pub fn rename(&mut self, style: &Adjusted) {
         self.name = style.shown(&self.name);
+        self.english_name = style.shown(&self.english_name);
     }
 
     /// The note of its rows in CSV files.
     pub fn note(&self) -> String {
         let kind = if self.is_ratio { "; ratio of two bounds" } else { "" };
-        format!("{}{kind}", self.name)
+        format!("{}{kind}", self.english_name)
     }
 
     pub fn y_at(&self, position: usize) -> Option<f64> {
@@ -73,63 +74,90 @@ impl Bound {
     }
 }
 
-/// The lines of `kind` for `metric`. If the bound depends on the code, replication and erasure coding
-/// have a line each.
-pub fn bounds(kind: BoundKind, metric: &Metric, columns: &[TrialsAt<'_>]) -> Vec<Bound> {
-    if kind != BoundKind::RoundTripAndSync {
-        let lines = lines(kind, metric, columns).into_iter();
-        return lines.map(|(class, points)| class.bound(term(kind), points)).collect();
+impl Case<'_> {
+    const fn point(&self, y: f64) -> BoundPoint {
+        BoundPoint { position: self.position, x: self.x, y }
     }
-    let mut points = Vec::new();
-    for column in columns {
-        let Some(y) = round_trip_and_sync(&column.trials) else { return Vec::new() };
-        points.push(BoundPoint { position: column.position, x: column.x, y });
+
+    /// The bound of its trial, divided by that of its baseline if it has one.
+    fn value(&self, kind: BoundKind, metric: &Metric) -> Option<f64> {
+        let of = |trial: &Trial| bound_value(kind, metric, trial.with_measured_links());
+        match self.baseline {
+            None => of(self.trial),
+            // This bound is the same for all systems.
+            Some(_) if kind == BoundKind::LinkFullCopies => None,
+            Some(baseline) => Some(of(self.trial)? / of(baseline)?),
+        }
     }
-    vec![Bound::new(term(kind).to_owned(), points)]
 }
 
-/// The calculated speedups: all other lines divided by that of replication. Empty without that line.
-pub fn speedups(kind: BoundKind, metric: &Metric, columns: &[TrialsAt<'_>]) -> Vec<Bound> {
-    let mut lines = lines(kind, metric, columns);
-    // Of two such lines, that of leader writes comes before that of any-node writes.
-    let base = lines.keys().find(|class| class.is_of_replication).cloned();
-    let Some(replication) = base.and_then(|class| lines.remove(&class)) else { return Vec::new() };
-    let mut speedups = Vec::new();
-    for (class, mut points) in lines {
-        points.retain_mut(|point| {
-            let base = replication.iter().find(|base| base.position == point.position);
-            let Some(base) = base.filter(|base| base.y > 0.0) else { return false };
-            point.y /= base.y;
-            true
-        });
-        speedups.push(Bound { is_ratio: true, ..class.bound(ANALYTICAL_MODEL, points) });
+/// The lines of `kind` for `metric`, from `cases` in the order of their positions. If the bound
+/// depends on the code, replication and erasure coding have a line each.
+pub fn bounds(kind: BoundKind, metric: &Metric, cases: &[Case<'_>]) -> Vec<Bound> {
+    let is_ratio = cases.iter().any(|case| case.baseline.is_some());
+    let entry = match kind {
+        _ if is_ratio => "bound-model",
+        BoundKind::Link | BoundKind::LinkFullCopies => "bound-bandwidth",
+        BoundKind::NOverK => "bound-storage",
+        BoundKind::WireShards => "bound-traffic",
+        BoundKind::RoundTripAndSync => {
+            let points: Option<Vec<_>> = by_position(cases).map(round_trip_and_sync).collect();
+            let bound = |points| Bound::new(|| text!("bound-round-trip-and-sync"), points);
+            return points.map(bound).into_iter().collect();
+        }
+    };
+    let mut bounds = Vec::new();
+    for (class, points) in lines(kind, metric, cases) {
+        let name = || match &class {
+            Some(class) => text!("bound-of-system", bound = text!(entry), system = class.name()),
+            None => text!(entry),
+        };
+        bounds.push(Bound { is_ratio, ..Bound::new(name, points) });
     }
-    speedups
+    bounds
 }
 
-/// What the legend calls a line of this kind.
-pub const fn term(kind: BoundKind) -> &'static str {
-    match kind {
-        BoundKind::Link | BoundKind::LinkFullCopies => BANDWIDTH_BOUND,
-        BoundKind::NOverK => "Lower bound n/k",
-        BoundKind::WireShards => "Lower bound (N-1)/k",
-        BoundKind::RoundTripAndSync => "One round trip + one sync",
-    }
+fn by_position<'c, 'a>(cases: &'c [Case<'a>]) -> impl Iterator<Item = &'c [Case<'a>]> {
+    cases.chunk_by(|case, next| case.position == next.position)
 }
 
 /// The configurations that share a line.
 #[derive(Clone, PartialEq, Eq, PartialOrd, Ord)]
 struct Class {
-    /// The system for readers; None if the line holds for all systems.
-    system: Option<String>,
-    is_of_replication: bool,
+    system: System,
+    has_any_node_writes: bool,
+}
+
+/// The systems of a class. A code is None if it changes along the x axis.
+#[derive(Clone, PartialEq, Eq, PartialOrd, Ord)]
+enum System {
+    Coded {
+        code: Option<String>,
+    },
+    /// A policy of the user's, which may send other data than the built-in ones.
+    Own {
+        policy: String,
+        code: Option<String>,
+    },
+    Chain,
+    Replicated,
 }
 
 impl Class {
-    fn bound(self, term: &str, points: Vec<BoundPoint>) -> Bound {
-        let name =
-            self.system.map_or_else(|| term.to_owned(), |system| format!("{term}, {system}"));
-        Bound { is_of_replication: self.is_of_replication, ..Bound::new(name, points) }
+    fn name(&self) -> String {
+        let system = match &self.system {
+            System::Coded { code: Some(code) } => terms::code_name(code),
+            System::Coded { code: None } => text!("bound-class-coded"),
+            System::Own { policy, code: Some(code) } => terms::coded_system_name(policy, code),
+            System::Own { policy, code: None } => terms::policy_name(policy),
+            System::Chain => text!("bound-class-chain"),
+            System::Replicated => text!("bound-class-replicated"),
+        };
+        if self.has_any_node_writes {
+            text!("bound-class-any-node-writes", system = system)
+        } else {
+            system
+        }
     }
 }
 
@@ -139,22 +167,24 @@ struct Best<'a> {
     policy: &'a str,
 }
 
+/// The line of each class. One that holds for all systems has no class.
 fn lines(
     kind: BoundKind,
     metric: &Metric,
-    columns: &[TrialsAt<'_>],
-) -> BTreeMap<Class, Vec<BoundPoint>> {
-    let classes = Classes::new(columns);
+    cases: &[Case<'_>],
+) -> BTreeMap<Option<Class>, Vec<BoundPoint>> {
+    let classes = Classes::new(cases);
     let is_more_better = metric.more_is_better() == Some(true);
-    let mut lines: BTreeMap<Class, Vec<BoundPoint>> = BTreeMap::new();
+    let mut lines: BTreeMap<_, Vec<BoundPoint>> = BTreeMap::new();
     let mut ambiguous = BTreeSet::new();
-    for column in columns {
-        let mut best_by_class: BTreeMap<Class, Best<'_>> = BTreeMap::new();
-        for trial in &column.trials {
-            let parameters = trial.with_measured_links();
-            let Some(value) = bound_value(kind, metric, parameters) else { continue };
-            let policy = parameters.policy.as_str();
-            let class = classes.class(kind, parameters);
+    for column in by_position(cases) {
+        let mut best_by_class = BTreeMap::new();
+        for case in column {
+            let Some(value) = case.value(kind, metric).filter(|value| value.is_finite()) else {
+                continue;
+            };
+            let policy = case.trial.parameters().policy.as_str();
+            let class = classes.class(kind, case.trial.parameters());
             // Policies of one code share the line of the one that can do best.
             let best = best_by_class.entry(class.clone()).or_insert(Best { value, policy });
             if (best.value - value).abs() <= 1e-9 * best.value.abs() {
@@ -167,8 +197,7 @@ fn lines(
             }
         }
         for (class, best) in best_by_class {
-            let point = BoundPoint { position: column.position, x: column.x, y: best.value };
-            lines.entry(class).or_default().push(point);
+            lines.entry(class).or_default().push(column[0].point(best.value));
         }
     }
     lines.retain(|class, _| !ambiguous.contains(class));
@@ -177,67 +206,52 @@ fn lines(
 
 /// The classes of configurations with a line each: replication, erasure coding, or each code if one
 /// position has several codes.
-struct Classes<'a> {
-    /// The codes of all positions, without replication.
-    codes: BTreeSet<&'a str>,
-    has_several_codes_at_one_position: bool,
+struct Classes {
+    has_line_per_code: bool,
     /// True if one position has both replicated and erasure-coded trials.
     has_both: bool,
 }
 
-impl<'a> Classes<'a> {
-    fn new(columns: &[TrialsAt<'a>]) -> Self {
-        let mut classes = Self {
-            codes: BTreeSet::new(),
-            has_several_codes_at_one_position: false,
-            has_both: false,
-        };
-        for column in columns {
-            let (coded, replicated): (Vec<&Parameters>, Vec<&Parameters>) = column
-                .trials
-                .iter()
-                .map(|trial| trial.parameters())
-                .partition(|parameters| is_coded(parameters));
+impl Classes {
+    fn new(cases: &[Case<'_>]) -> Self {
+        let mut classes = Self { has_line_per_code: false, has_both: false };
+        let mut all_codes = BTreeSet::new();
+        for column in by_position(cases) {
+            let trials =
+                column.iter().flat_map(|case| case.baseline.into_iter().chain([case.trial]));
+            let (coded, replicated): (Vec<&Parameters>, Vec<&Parameters>) =
+                trials.map(Trial::parameters).partition(|parameters| is_coded(parameters));
             let codes: BTreeSet<&str> = coded.iter().map(|coded| coded.code.as_str()).collect();
-            classes.has_several_codes_at_one_position |= codes.len() > 1;
+            classes.has_line_per_code |= codes.len() > 1;
             classes.has_both |= !coded.is_empty() && !replicated.is_empty();
-            classes.codes.extend(codes);
+            all_codes.extend(codes);
         }
+        classes.has_line_per_code |= all_codes.len() == 1;
         classes
     }
 
-    fn class(&self, kind: BoundKind, parameters: &Parameters) -> Class {
-        let has_own_line = kind != BoundKind::NOverK || self.has_both;
-        let is_replicated = !is_coded(parameters) && !parameters.is_relayed();
-        Class {
-            system: has_own_line.then(|| self.system(kind, parameters)),
-            is_of_replication: kind == BoundKind::LinkFullCopies || has_own_line && is_replicated,
-        }
-    }
-
-    fn has_line_per_code(&self) -> bool {
-        self.codes.len() == 1 || self.has_several_codes_at_one_position
-    }
-
-    fn system(&self, kind: BoundKind, parameters: &Parameters) -> String {
-        if kind == BoundKind::LinkFullCopies {
-            return "replication".to_owned();
-        }
-        let system = if parameters.is_relayed() {
-            format!("{} replication", parameters.policy)
-        } else if !is_coded(parameters) {
-            "replication".to_owned()
-        } else if self.has_line_per_code() {
-            format!("EC {}", parameters.code)
+    fn class(&self, kind: BoundKind, parameters: &Parameters) -> Option<Class> {
+        let code = self.has_line_per_code.then(|| parameters.code.clone());
+        let is_own = parameters.policy.parse().is_ok_and(NamedPolicy::is_registered);
+        let system = if kind == BoundKind::NOverK && !self.has_both {
+            return None;
+        } else if kind == BoundKind::LinkFullCopies {
+            System::Replicated
+        } else if is_own {
+            System::Own { policy: parameters.policy.clone(), code }
+        } else if parameters.is_relayed() {
+            System::Chain
+        } else if is_coded(parameters) {
+            System::Coded { code }
         } else {
-            "EC".to_owned()
+            System::Replicated
         };
-        if has_route(kind, parameters) { format!("{system}, any-node writes") } else { system }
+        let depends_on_route = ![BoundKind::NOverK, BoundKind::LinkFullCopies].contains(&kind);
+        Some(Class {
+            system,
+            has_any_node_writes: depends_on_route && parameters.has_entry_nodes(),
+        })
     }
-}
-
-fn has_route(kind: BoundKind, parameters: &Parameters) -> bool {
-    parameters.has_entry_nodes() && kind != BoundKind::NOverK
 }
 
 fn is_coded(parameters: &Parameters) -> bool {
@@ -249,8 +263,12 @@ fn bound_value(kind: BoundKind, metric: &Metric, parameters: &Parameters) -> Opt
     let model = || CostModel::new(parameters);
     match kind {
         BoundKind::NOverK => {
-            // Only a family's own policy is known to store the cluster's code.
+            // A family's own policy stores the cluster's code, and the model knows it of a user's.
             let has_own_codes = match parameters.policy.parse::<NamedPolicy>() {
+                Ok(policy) if policy.is_registered() => {
+                    let shards_sent = model()?.least_spread_bytes() * f64::from(code.k());
+                    (shards_sent - f64::from(code.n() - 1)).abs() > 1e-9
+                }
                 Ok(policy) => policy != policy.family().into() && code.k() > 1,
                 Err(_) => true,
             };
@@ -278,12 +296,12 @@ fn bound_value(kind: BoundKind, metric: &Metric, parameters: &Parameters) -> Opt
     }
 }
 
-fn round_trip_and_sync(trials: &[&Trial]) -> Option<f64> {
+fn round_trip_and_sync(column: &[Case<'_>]) -> Option<BoundPoint> {
     let sync_us = Metric::Quantity(quantity::STAGE_SYNC_US.to_owned());
-    let latency_ms = |trial: &&Trial| {
+    let latency_ms = |Case { trial, .. }: &Case<'_>| {
         Some(2.0 * trial.parameters().delay_ms + trial.measure(&sync_us)? / 1000.0)
     };
-    trials.iter().filter_map(latency_ms).reduce(f64::min)
+    Some(column[0].point(column.iter().filter_map(latency_ms).reduce(f64::min)?))
 }
 
 #[cfg(test)]
@@ -308,8 +326,12 @@ mod tests {
         trials
     }
 
-    fn column(trials: &[Trial]) -> [TrialsAt<'_>; 1] {
-        [TrialsAt { position: 0, x: 0.0, trials: trials.iter().collect() }]
+    fn case<'a>(trial: &'a Trial, baseline: Option<&'a Trial>) -> Case<'a> {
+        Case { position: 0, x: 0.0, trial, baseline }
+    }
+
+    fn speedups(trial: &Trial, baseline: &Trial) -> Vec<Bound> {
+        bounds(BoundKind::Link, &Metric::Throughput, &[case(trial, Some(baseline))])
     }
 
     #[test]
@@ -330,7 +352,7 @@ mod tests {
             parameters.rate_mbit = 50.0;
             parameters.links = LinkModel::Duplex;
         });
-        let found = speedups(BoundKind::Link, &Metric::Throughput, &column(&trials));
+        let found = speedups(&trials[1], &trials[0]);
         // Each link receives a whole copy of every put, or 7/15 of its bytes.
         assert_eq!(found.len(), 1);
         assert!((found[0].points[0].y - 15.0 / 7.0).abs() < 0.1, "{found:?}");
@@ -340,8 +362,7 @@ mod tests {
     fn a_ratio_of_bounds_is_a_model_under_any_name() {
         let trials = systems(|parameters| parameters.rate_mbit = 50.0);
         let renamed = |names: &[(&str, &str)]| {
-            let mut bound =
-                speedups(BoundKind::Link, &Metric::Throughput, &column(&trials)).remove(0);
+            let mut bound = speedups(&trials[1], &trials[0]).remove(0);
             let names = names.iter().map(|&(old, new)| (old.into(), new.into())).collect();
             bound.rename(&Adjusted { names, ..Adjusted::default() });
             assert!(bound.note().ends_with("; ratio of two bounds"));
@@ -364,10 +385,10 @@ mod tests {
                 parameters.offered_ops_per_s = offered_ops_per_s;
                 parameters.clients = 8;
             });
-            let found = bounds(BoundKind::Link, &"put_p50".parse().unwrap(), &column(&trials));
+            let cases = [case(&trials[0], None), case(&trials[1], None)];
+            let found = bounds(BoundKind::Link, &"put_p50".parse().unwrap(), &cases);
             assert_eq!(found.len(), 2);
-            for bound in &found {
-                let expected = if bound.is_of_replication { replicated_ms } else { coded_ms };
+            for (bound, expected) in found.iter().zip([coded_ms, replicated_ms]) {
                 assert!((bound.points[0].y - expected).abs() < 0.01, "{found:?}");
             }
         }

@@ -7,7 +7,9 @@ use super::row::{Place, Row};
 use crate::names::{Quantity, Setting};
 use distkv_experiment::figure::Adjusted;
 use distkv_experiment::metric::{Metric, Statistic};
+use distkv_experiment::quantity::ALL_KINDS;
 use distkv_experiment::stats::Estimate;
+use distkv_experiment::text;
 use serde_json::Value;
 use std::num::NonZeroUsize;
 
@@ -98,9 +100,9 @@ impl Figure {
         if metrics.clone().all(|metric| metric == self.metric()) {
             self.metric().what()
         } else if metrics.all(is_mean) {
-            "mean latency".to_owned()
+            Metric::Quantity(format!("{ALL_KINDS}_mean")).what()
         } else {
-            "result".to_owned()
+            text!("figure-several-metrics")
         }
     }
 
@@ -124,7 +126,7 @@ impl Figure {
         panel::y_quantity(
             &self.style,
             self.metric(),
-            self.baseline_name(),
+            &self.baseline_name(),
             self.common_value("read_share"),
         )
     }
@@ -141,11 +143,11 @@ impl Figure {
     }
 
     /// The baseline as a sentence names it.
-    pub fn baseline_name(&self) -> &str {
+    pub fn baseline_name(&self) -> String {
         if self.has_several_baselines() {
-            return "the baseline of each panel";
+            return text!("figure-baseline-of-each-panel");
         }
-        self.first_panel().baseline_name()
+        self.first_panel().baseline_name().to_owned()
     }
 
     /// The sizes of the baselines, if these differ between systems in the same way in all panels.

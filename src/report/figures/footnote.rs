@@ -1,10 +1,12 @@
 //! The clauses of the footnote below a drawing. The `names` of a figure can replace each.
 
+use super::published::Publication;
 use super::{Figure, Origin, Plot, XKind, break_even};
-use crate::format::trials_text;
+use crate::format::{alternatives, trials_text};
 use crate::names::event_name;
 use crate::trials::Note;
 use distkv_experiment::stats::TRIALS_MIN;
+use distkv_experiment::text;
 
 /// What a reader needs even without the caption: the meaning of marks, what is missing, and where the
 /// machine was no cluster or distorted the trials.
@@ -16,11 +18,11 @@ pub fn clauses(figure: &Figure) -> Vec<String> {
     let has_tail = matches!(panel.plot, Plot::Distributions)
         || panel.points().is_some_and(|points| points.x_kind == XKind::Percentile);
     if origin.simulated && has_tail {
-        parts.push("simulated tails are outside the model's range".to_owned());
+        parts.push(text!("footnote-simulated-tails"));
     }
     let missing = figure.missing_points();
     if !missing.is_empty() {
-        parts.push(format!("no valid trial: {}", missing.join(", ")));
+        parts.push(text!("footnote-missing", points = missing.join(", ")));
     }
     for (note, count) in &origin.notes {
         if is_in_footnote(*note) {
@@ -28,10 +30,10 @@ pub fn clauses(figure: &Figure) -> Vec<String> {
         }
     }
     if origin.shared_machine {
-        parts.push("all nodes share one machine".to_owned());
+        parts.push(text!("footnote-one-machine"));
     }
-    parts.extend(credit(figure));
-    parts.extend(origin.machines.iter().map(|count| format!("{count} machines")));
+    parts.extend(figure.publication().map(Publication::credit));
+    parts.extend(origin.machines.iter().map(|count| text!("footnote-machines", count = *count)));
     parts
 }
 
@@ -52,14 +54,13 @@ pub fn marks(figure: &Figure) -> Vec<String> {
     let mut clauses = Vec::new();
     clauses.extend(hollow_clause(figure));
     if figure.all_points().any(|point| point.has(Note::UNAVAILABLE)) {
-        clauses
-            .push("a zero is calculated: more nodes are down than the system tolerates".to_owned());
+        clauses.push(text!("footnote-calculated-zero"));
     }
     if let Some([from, to]) = figure.style.y.range
         && has_bars(figure)
         && (from > 0.0 || figure.all_points().any(|point| point.y.value() > to))
     {
-        clauses.push("broken bars extend beyond the axis".to_owned());
+        clauses.push(text!("footnote-broken-bars"));
     }
     clauses
 }
@@ -68,14 +69,14 @@ pub fn marks(figure: &Figure) -> Vec<String> {
 pub fn hollow_clause(figure: &Figure) -> Option<String> {
     let is_present = |note: &Note| figure.all_points().any(|point| point.has(*note));
     let hollow: Vec<Note> = Note::HOLLOW.into_iter().filter(is_present).collect();
-    let shapes = if has_bars(figure) { "bars" } else { "points" };
-    let mut reasons: Vec<&str> = Vec::new();
+    let clause = if has_bars(figure) { "footnote-hollow-bars" } else { "footnote-hollow-points" };
+    let mut reasons = Vec::new();
     for note in hollow {
         let is_overload = [Note::NOT_STARTED, Note::BEHIND].contains(&note);
-        reasons.push(if is_overload { "offered load not sustained" } else { note.term() });
+        reasons.push(if is_overload { text!("footnote-overload") } else { note.term() });
     }
     reasons.dedup();
-    (!reasons.is_empty()).then(|| format!("hollow {shapes}: {}", reasons.join(" or ")))
+    (!reasons.is_empty()).then(|| text!(clause, reasons = alternatives(&reasons)))
 }
 
 fn has_bars(figure: &Figure) -> bool {
@@ -86,30 +87,25 @@ fn has_bars(figure: &Figure) -> bool {
 fn about_ratios(figure: &Figure, origin: &Origin) -> Vec<String> {
     let mut parts = Vec::new();
     if break_even::is_shown_by(figure) {
-        parts.push("no clear difference: the 95 % CI includes equal latencies".to_owned());
+        parts.push(text!("footnote-no-difference"));
     } else if matches!(figure.first_panel().plot, Plot::Surface(_))
         && origin.trials_max >= TRIALS_MIN
     {
-        parts.push("in parentheses: the 95 % CI includes 1".to_owned());
+        parts.push(text!("footnote-parentheses"));
     }
     if figure.style.ratio && !figure.baseline_sizes().is_empty() {
         let sizes = figure.baseline_sizes().iter();
-        let sizes: Vec<String> =
-            sizes.map(|size| format!("{} for {}", size.nodes, size.system)).collect();
-        parts.push(format!("baseline nodes: {}", sizes.join(", ")));
+        let sizes: Vec<String> = sizes
+            .map(|size| text!("footnote-baseline-size", nodes = size.nodes, system = &size.system))
+            .collect();
+        parts.push(text!("footnote-baseline-sizes", sizes = sizes.join(", ")));
     }
     parts
 }
 
-/// The source of the published measurements that stand beside ours.
-pub fn credit(figure: &Figure) -> Option<String> {
-    let publication = figure.publication()?;
-    Some(format!("{}: {}", publication.name(), publication.credit()))
-}
-
 /// A note with the number of trials that have it.
 pub fn note_in_trials(note: Note, count: usize) -> String {
-    format!("{note} ({})", trials_text(count))
+    text!("footnote-note", note = note.term(), trials = trials_text(count))
 }
 
 /// True if the footnote mentions `note`.

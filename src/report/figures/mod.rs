@@ -17,6 +17,7 @@ pub mod ids;
 mod panel;
 mod plot;
 pub mod published;
+mod replaceable;
 mod row;
 #[cfg(test)]
 pub mod samples;

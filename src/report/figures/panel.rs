@@ -3,15 +3,16 @@
 use super::plot::{Plot, Points};
 use super::published::Publication;
 use super::row::{Line, Place, Row, Stack};
-use crate::names::{Quantity, Setting, legend_name, metric_name, parameter_text, tick_text};
+use crate::names::{Quantity, Setting, legend_name, metric_name, refers_to};
 use crate::points::Point;
 use crate::trials::{Note, ParameterList};
-use distkv_core::types::Code;
 use distkv_experiment::figure::Adjusted;
+use distkv_experiment::language::in_english;
 use distkv_experiment::metric::Metric;
 use distkv_experiment::panel::Calculated;
 use distkv_experiment::quantity::Unit;
 use distkv_experiment::stats::RANGE_BELOW;
+use distkv_experiment::{Parameter, text};
 use serde_json::Value;
 use std::collections::{BTreeMap, BTreeSet};
 use std::ops::RangeInclusive;
@@ -64,6 +65,8 @@ pub struct Series {
     pub legend: String,
     /// The name without that mark.
     pub name: String,
+    /// Its default name in English, which depends neither on the catalogue nor on `names`.
+    pub english_name: String,
     pub source: Source,
     /// The parameters that tell it from the others. All series of a panel have the same keys.
     pub parameters: ParameterList,
@@ -94,6 +97,8 @@ pub struct AxisValue {
     pub value: Value,
     /// The value for readers, with its unit.
     pub text: String,
+    /// The same at a tick, where the label of the axis names the unit.
+    pub tick: String,
 }
 
 /// What the ratios of a panel refer to.
@@ -101,6 +106,10 @@ pub struct AxisValue {
 pub struct Baseline {
     /// The name for readers.
     pub name: String,
+    /// The same inside a sentence, where a description has no capital.
+    pub in_sentence: String,
+    /// The name for programs, unless a series is the baseline.
+    pub english_name: String,
     /// Empty unless systems have baselines of different sizes.
     pub sizes: Vec<BaselineSize>,
 }
@@ -199,30 +208,9 @@ impl Panel {
         &self.x_axis.values[row.position]
     }
 
-    /// The code at a position of the x axis, such as `3+2` or `5 replicas`, if the series are
-    /// policies. Its usual name is that of one system, and would contradict the other series.
-    pub fn bare_code(&self, position: usize) -> Option<String> {
-        let AxisValue { value, text } = &self.x_axis.values[position];
-        let has_policies = self.series.iter().any(|series| series.parameters.contains("policy"));
-        // A name that the figure gives takes precedence.
-        if self.x_axis.key != "code" || !has_policies || *text != parameter_text("code", value) {
-            return None;
-        }
-        let written = value.as_str()?;
-        let code: Code = written.parse().ok()?;
-        Some(match (code.k(), code.n()) {
-            (1, 1) => "1 replica".to_owned(),
-            (1, replicas) => format!("{replicas} replicas"),
-            _ => written.to_owned(),
-        })
-    }
-
     /// The label of a position of the x axis at its tick.
     pub fn x_tick(&self, position: usize) -> String {
-        let text = self
-            .bare_code(position)
-            .map_or_else(|| self.x_axis.tick(position), |code| self.style.shown(&code));
-        self.with_x_notes(position, text, "\n")
+        self.with_x_notes(position, self.x_axis.values[position].tick.clone(), "\n")
     }
 
     /// `text`, followed by each note on this position of the x axis after a `separator`.
@@ -244,9 +232,9 @@ impl Panel {
         y_quantity(&self.style, &self.metric, self.baseline_name(), self.common_value("read_share"))
     }
 
-    /// The baseline as a sentence names it.
+    /// The name of its baseline; empty without one.
     pub fn baseline_name(&self) -> &str {
-        self.baseline.as_ref().map_or("the baseline", |baseline| &baseline.name)
+        self.baseline.as_ref().map_or("", |baseline| &baseline.name)
     }
 
     pub fn baseline_sizes(&self) -> &[BaselineSize] {
@@ -288,10 +276,16 @@ impl Source {
 }
 
 impl Series {
-    pub fn new(name: &str, source: Source, parameters: ParameterList) -> Self {
-        let legend = legend_name(name, source == Source::Simulated);
-        let name = name.to_owned();
-        Self { legend, name, source, parameters, is_renamed: false }
+    /// True if an experiment file may refer to it by `name`: by its parameters, by the name that
+    /// readers see, or by its English name.
+    pub fn is_named(&self, name: &str) -> bool {
+        self.written_name() == name || self.name == name || refers_to(name, &self.english_name)
+    }
+
+    /// Its entry in the legend as files for programs have it.
+    pub fn english_legend(&self) -> String {
+        let name = if self.is_renamed { &self.name } else { &self.english_name };
+        in_english(|| legend_name(name, self.is_simulated()))
     }
 
     pub fn is_simulated(&self) -> bool {
@@ -312,13 +306,23 @@ impl Series {
     }
 }
 
-impl Axis {
-    /// The text of a position at its tick, where the label of the axis names the unit.
-    pub fn tick(&self, position: usize) -> String {
-        let AxisValue { value, text } = &self.values[position];
-        tick_text(&self.key, value, text)
+impl AxisValue {
+    /// The `value` of the parameter `key`, with its default texts.
+    pub fn new(key: &str, value: Value) -> Self {
+        let parameter = Parameter::named(key);
+        Self { text: parameter.shown_text(&value), tick: parameter.tick_text(&value), value }
     }
 
+    /// The keys by which `names` may refer to it on the axis of the parameter `key`.
+    pub(super) fn spellings(&self, key: &str) -> Vec<String> {
+        let plain = Parameter::named(key).shown_text(&self.value);
+        let mut spellings = vec![self.text.clone(), self.tick.clone(), plain];
+        spellings.extend(self.value.as_str().map(str::to_owned));
+        spellings
+    }
+}
+
+impl Axis {
     /// Its value, if it has only one.
     pub fn only_value(&self) -> Option<&Value> {
         if let [only] = self.values.as_slice() { Some(&only.value) } else { None }
@@ -374,7 +378,9 @@ pub(super) fn y_quantity(
     let what = metric_name(metric, read_share.and_then(Value::as_f64));
     let name = match &style.y.label {
         Some(label) => label.clone(),
-        None if style.ratio => style.shown(&format!("{what} relative to {baseline}")),
+        None if style.ratio => {
+            style.shown(&text!("axis-relative-to", metric = what, baseline = baseline))
+        }
         None => style.shown(&what),
     };
     Quantity { name, unit: if style.ratio { Unit::Times } else { metric.unit_kind() } }

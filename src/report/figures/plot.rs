@@ -102,8 +102,8 @@ impl Timelines {
 }
 
 impl Surface {
-    /// The name of the baseline among the `series` of its panel.
-    pub fn baseline_name<'a>(&self, series: &'a [super::Series]) -> &'a str {
-        self.baseline.map_or("its baseline", |index| &series[index].legend)
+    /// The name of the baseline in its `panel`.
+    pub fn baseline_name<'a>(&self, panel: &'a super::Panel) -> &'a str {
+        self.baseline.map_or(panel.baseline_name(), |index| &panel.series[index].legend)
     }
 }

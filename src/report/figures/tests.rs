@@ -2,7 +2,6 @@
 
 use super::samples::{add_third_repeat, experiment, figure, figures_of, results};
 use super::*;
-use crate::names::parameter_text;
 use crate::points::PointTable;
 use crate::trials::{Note, Trial};
 use distkv_experiment::sample::sample;
@@ -34,7 +33,7 @@ fn names_replace_every_label() {
         '10 Mbit/s' = 'lambat', 'value size' = 'ukuran', 'write throughput' = 'laju' }";
     let figure = figure(&experiment(block), &results(&[(1024, 10.0), (1024, 100.0)]));
     assert_eq!(figure.legend(), ["replikasi", "kode"]);
-    assert_eq!(figure.x_axis().tick(0), "kecil");
+    assert_eq!(figure.first_panel().x_tick(0), "kecil");
     assert_eq!(figure.x_axis().label, "ukuran");
     assert_eq!(figure.first_panel().name(), "lambat");
     assert_eq!(figure.y_quantity().name, "laju");
@@ -194,8 +193,7 @@ fn a_tick_leaves_out_the_unit_that_its_axis_names() {
         ("value_bytes", json!(65536), "64 KiB"),
         ("label", json!("N=5 ms"), "N=5 ms"),
     ] {
-        let values = vec![AxisValue { text: parameter_text(key, &value), value }];
-        assert_eq!(Axis { key: key.to_owned(), label: String::new(), values }.tick(0), tick);
+        assert_eq!(AxisValue::new(key, value).tick, tick);
     }
 }
 

@@ -1,46 +1,31 @@
-//! The fixed texts of drawings. The `names` of a figure can replace each, keyed by the whole text.
+//! The composed texts of drawings. The `names` of a figure can replace each.
 
 use super::break_even::BreakEvenPanel;
-use super::{Figure, Panel, Plot, Split, Surface, footnote, published};
-use crate::format::{LargerUnit, capitalised, with_unit};
-use crate::names::{Quantity, metric_label};
+use super::{Figure, Panel, Split, Surface};
+use crate::format::capitalised;
 use crate::statistics::latency_model::Outcome;
-
-pub const HIGHER_IS_BETTER: &str = "higher is better";
-pub const LOWER_IS_BETTER: &str = "lower is better";
-pub const LOWER_RIGHT_IS_BETTER: &str = "lower right is better";
-pub const CLOSER_TO_ONE_IS_BETTER: &str = "closer to 1 is better";
-pub const CALCULATED: &str = "calculated; higher is better";
-pub const NOT_TO_SCALE: &str = "not to scale";
-pub const RELATIVE_TO: &str = "relative to";
-pub const BREAK_EVEN: &str = "Break-even";
-pub const WITHIN_NOISE: &str = "( ): 95 % interval includes 1";
-pub const SIMULATED_COLUMN: &str = "*: simulated";
-pub const CUMULATIVE_FRACTION: &str = "cumulative fraction";
-pub const SHARE_OF_TOTAL: &str = "share of the total";
-pub const THROUGHPUT: &str = "throughput";
-pub const TIME: &str = "time (s)";
+use distkv_experiment::figure::Adjusted;
+use distkv_experiment::text;
 
 /// The key of `names` for the text of a caption that follows its title.
 pub const CAPTION: &str = "caption";
 
-const FIXED: [&str; 15] = [
-    CAPTION,
-    HIGHER_IS_BETTER,
-    LOWER_IS_BETTER,
-    LOWER_RIGHT_IS_BETTER,
-    CLOSER_TO_ONE_IS_BETTER,
-    CALCULATED,
-    NOT_TO_SCALE,
-    RELATIVE_TO,
-    SHARE_OF_TOTAL,
-    THROUGHPUT,
-    TIME,
-    BREAK_EVEN,
-    WITHIN_NOISE,
-    SIMULATED_COLUMN,
-    CUMULATIVE_FRACTION,
-];
+/// The title of one of several panels, which names its baseline if the others have different ones.
+pub fn panel_title(figure: &Figure, panel: &Panel) -> String {
+    if !figure.style.ratio || !figure.has_several_baselines() {
+        return panel.name().to_owned();
+    }
+    let baseline = panel.baseline_name();
+    figure.style.shown(&text!("panel-relative-to", name = panel.name(), baseline = baseline))
+}
+
+/// The `label` of an axis whose values are evenly spaced.
+pub fn not_to_scale(style: &Adjusted, label: &str) -> String {
+    match style.shown(&text!("drawn-not-to-scale")).as_str() {
+        "" => label.to_owned(),
+        remark => format!("{label}, {remark}"),
+    }
+}
 
 /// The entries of the legend of a map of ratios.
 pub struct MapLegend {
@@ -55,14 +40,16 @@ pub struct MapLegend {
 impl MapLegend {
     pub fn new(figure: &Figure, panel: &Panel, surface: &Surface) -> Self {
         let series = &panel.series[surface.series].legend;
-        let baseline = surface.baseline_name(&panel.series);
-        let comparative = if panel.metric.more_is_better().is_some() { "better" } else { "higher" };
-        let ratio = format!("{} of {series} relative to {baseline}", figure.metric_text());
+        let baseline = surface.baseline_name(panel);
+        let wins =
+            if panel.metric.more_is_better().is_some() { "map-better" } else { "map-higher" };
+        let metric = figure.metric_text();
+        let ratio = text!("map-ratio", metric = metric, system = series, baseline = baseline);
         Self {
-            numbers: format!("Cells: {ratio}"),
+            numbers: text!("map-cells", ratio = &ratio),
             ratio,
-            series_wins: format!("{series} is {comparative}"),
-            baseline_wins: format!("{} is {comparative}", capitalised(baseline)),
+            series_wins: text!(wins, system = series),
+            baseline_wins: capitalised(&text!(wins, system = baseline)),
         }
     }
 }
@@ -81,7 +68,7 @@ impl BreakEvenLegend {
             let [subject, baseline] = panel.names().map(str::to_owned);
             return Self { subject, baseline };
         }
-        Self { subject: "system".to_owned(), baseline: "baseline".to_owned() }
+        Self { subject: text!("map-any-system"), baseline: text!("map-any-baseline") }
     }
 
     pub fn measured(&self, outcome: Outcome) -> String {
@@ -89,54 +76,14 @@ impl BreakEvenLegend {
     }
 
     pub fn modelled(&self, outcome: Outcome) -> String {
-        format!("Model: {}", self.outcome(outcome))
+        text!("map-modelled", outcome = self.outcome(outcome))
     }
 
     fn outcome(&self, outcome: Outcome) -> String {
         match outcome {
-            Outcome::SubjectFaster => format!("{} faster", self.subject),
-            Outcome::BaselineFaster => format!("{} faster", self.baseline),
-            Outcome::Indistinguishable => "no clear difference".to_owned(),
+            Outcome::SubjectFaster => text!("map-faster", system = &self.subject),
+            Outcome::BaselineFaster => text!("map-faster", system = &self.baseline),
+            Outcome::Indistinguishable => text!("map-no-difference"),
         }
     }
-}
-
-/// The keys of `names` for the fixed texts, bounds and published numbers of `figure`, and for the
-/// labels of its axes with their units.
-pub fn replaceable_texts(figure: &Figure) -> Vec<String> {
-    let mut texts = published::drawn_names();
-    texts.extend(FIXED.map(str::to_owned));
-    texts.extend(footnote::clauses(figure));
-    texts.extend(footnote::events(figure));
-    for panel in &figure.panels {
-        texts.extend(
-            (0..panel.x_axis.values.len()).filter_map(|position| panel.bare_code(position)),
-        );
-        texts.push(metric_label(&panel.metric));
-        texts.push(format!("{}, {NOT_TO_SCALE}", panel.x_axis.label));
-        texts.extend(axis_labels(&panel.y_quantity()));
-        if let Plot::Stacked(bars) = &panel.plot {
-            texts.extend(axis_labels(&bars.quantity));
-        }
-        if let Plot::Surface(surface) = &panel.plot {
-            let MapLegend { ratio, numbers, series_wins, baseline_wins } =
-                MapLegend::new(figure, panel, surface);
-            texts.extend([ratio, numbers, series_wins, baseline_wins]);
-            let legend = BreakEvenLegend::new(figure);
-            for outcome in Outcome::ALL {
-                texts.extend([legend.measured(outcome), legend.modelled(outcome)]);
-            }
-        }
-        for bound in panel.points().into_iter().flat_map(|points| &points.bounds) {
-            texts.push(bound.name.clone());
-        }
-    }
-    texts
-}
-
-/// The name of a quantity, alone and with each unit that its axis may have.
-fn axis_labels(Quantity { name, unit }: &Quantity) -> Vec<String> {
-    let mut labels = vec![name.clone(), with_unit(name, *unit)];
-    labels.extend(LargerUnit::all(*unit).map(|larger| larger.label(name)));
-    labels
 }

@@ -10,7 +10,7 @@ use crate::trials::Trial;
 use distkv_bench::{BenchReport, Measurement, Phase, PhaseReport};
 use distkv_experiment::quantity::{OPERATION_KINDS, TRACE_DIFFERENCES};
 use distkv_experiment::{
-    Experiment, Parameters, Provenance, SCHEMA_VERSION, SpecError, TrialResult, phase_result, terms,
+    Experiment, Parameters, Provenance, SCHEMA_VERSION, SpecError, TrialResult, phase_result, text,
 };
 use std::fmt::Write as _;
 use std::path::{Path, PathBuf};
@@ -76,22 +76,26 @@ fn short_name(file: &Path, files: &[PathBuf]) -> String {
 
 /// The experiment whose figures compare `trials` by their labels.
 fn experiment(trials: &[Trial]) -> Result<Experiment, SpecError> {
-    let mut text = format!(
+    let mut blocks = format!(
         "id = '{ID}'\n\
-         [[figures]]\nid = '{ID}-throughput'\ntitle = 'Throughput'\nkind = 'bars'\n\
-         y = 'throughput'\nx = 'label'\nx_label = 'file'\n\
-         [[figures]]\nid = '{ID}-timeline'\ntitle = 'Throughput over time'\nkind = 'timeline'\n\
+         [[figures]]\nid = '{ID}-throughput'\ntitle = ''\nkind = 'bars'\n\
+         y = 'throughput'\nx = 'label'\n\
+         [[figures]]\nid = '{ID}-timeline'\ntitle = ''\nkind = 'timeline'\n\
          y = 'throughput'\nseries = ['label']\n"
     );
     for operation in OPERATION_KINDS {
-        let name = capitalised(terms::operation_name(operation));
         let _ = writeln!(
-            text,
-            "[[figures]]\nid = '{ID}-{operation}'\ntitle = '{name} latency'\n\
+            blocks,
+            "[[figures]]\nid = '{ID}-{operation}'\ntitle = ''\n\
              kind = 'percentiles'\ny = '{operation}_latency'\nseries = ['label']"
         );
     }
-    let mut experiment = Experiment::parse(ID, &text)?;
+    let mut experiment = Experiment::parse(ID, &blocks)?;
+    for figure in &mut experiment.figures {
+        figure.title = capitalised(&figure.y.what());
+    }
+    experiment.figures[0].adjusted.x.label = Some(text!("benchmark-file"));
+    experiment.figures[1].title = text!("title-timeline");
     let labels = trials.iter().map(|trial| trial.parameters().label.as_str().into());
     experiment.axes.insert("label".to_owned(), labels.collect());
     Ok(experiment)
@@ -128,16 +132,19 @@ fn read(file: &Path, name: &str) -> Result<Trial, BenchFileError> {
 /// `name`, with a mark for each reason for which `phase` is no ordinary measurement.
 fn label(name: &str, report: &BenchReport, phase: &PhaseReport) -> String {
     let marks = [
-        ("load", phase.phase == Phase::Load),
-        ("dry run", report.is_dry_run),
-        ("interrupted", report.interrupted.is_some()),
-        ("invalid", !phase.invalid.is_empty()),
-        ("unlike its trace", phase.counts.get(TRACE_DIFFERENCES).is_some_and(|count| *count > 0)),
+        ("benchmark-load", phase.phase == Phase::Load),
+        ("benchmark-dry-run", report.is_dry_run),
+        ("benchmark-interrupted", report.interrupted.is_some()),
+        ("benchmark-invalid", !phase.invalid.is_empty()),
+        (
+            "benchmark-unlike-trace",
+            phase.counts.get(TRACE_DIFFERENCES).is_some_and(|count| *count > 0),
+        ),
     ];
     let mut label = name.to_owned();
     for (mark, applies) in marks {
         if applies {
-            let _ = write!(label, " ({mark})");
+            label = text!(mark, name = label);
         }
     }
     label

@@ -1,7 +1,6 @@
 //! Reads the runs of versions up to 0.1.2: the points that count, and the names by which their
 //! definitions refer to systems and bounds.
 
-use crate::figures::bounds::BANDWIDTH_BOUND;
 use crate::trials::Trial;
 use distkv_experiment::{DefinedPoints, Experiment, PROFILES, parallel};
 
@@ -14,6 +13,18 @@ const SYSTEMS: [(&str, &str); 5] = [
     ("bare 1+4", "policy=bare"),
 ];
 
+/// The `names` of those files that have become the defaults, which the catalogue can translate.
+const DEFAULT_NAMES: [(&str, &str); 6] = [
+    (", leader writes", ""),
+    (", any-node writes", " with any-node writes"),
+    ("this run", "this work"),
+    ("the thesis", "Wibisono (2025)"),
+    ("percentile (%)", "percentile"),
+    ("Lower bound n/k", "Calculated: (k+m)/k"),
+];
+
+/// The English name of a bandwidth bound, without its system.
+const BANDWIDTH_BOUND: &str = "Bandwidth bound";
 /// The keys of `names` that stood for bandwidth bounds begin with this.
 const BOUND_KEY: &str = "link, ";
 /// What followed in those keys, with the system as the name of its bound has it.
@@ -72,7 +83,9 @@ pub(super) fn migrate_names(experiment: &mut Experiment) {
                 names.insert(format!("{BANDWIDTH_BOUND}, {system}"), given);
             }
         }
-        names.retain(|key, _| !key.starts_with(BOUND_KEY));
+        names.retain(|key, given| {
+            !key.starts_with(BOUND_KEY) && !DEFAULT_NAMES.contains(&(key, given))
+        });
     }
     let mut renamed = SYSTEMS.to_vec();
     renamed.retain(|(stored, _)| !gives_name(experiment, stored));

@@ -1,15 +1,7 @@
 //! Lists, plurals and line breaks.
 
+pub use distkv_experiment::terms::capitalised;
 use distkv_experiment::text;
-
-/// `text` with its first character in upper case.
-pub fn capitalised(text: &str) -> String {
-    let mut characters = text.chars();
-    match characters.next() {
-        Some(first) => first.to_uppercase().chain(characters).collect(),
-        None => String::new(),
-    }
-}
 
 /// `a`, `a and b`, or `a, b and c`.
 pub fn listed(names: &[impl AsRef<str>]) -> String {

@@ -83,7 +83,7 @@ pub struct FigureReport<'a> {
     pub caption: Caption,
     /// Its whole setup, its statistics and the notes on its trials, as clauses.
     pub method: String,
-    /// Its ratios to the baseline, under [`ratios::HEADINGS`].
+    /// Its ratios to the baseline, under [`ratios::headings`].
     pub ratio_rows: Vec<Vec<Field>>,
 }
 

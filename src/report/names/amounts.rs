@@ -1,6 +1,8 @@
 //! Value sizes and bandwidths that are plain numbers, as those of a model are.
 
 use super::parameter_text;
+use distkv_experiment::language::decimal;
+use distkv_experiment::text;
 use serde_json::Value;
 
 /// `number` as the value of a parameter, which is an integer if it is whole.
@@ -15,9 +17,9 @@ pub fn size_text(bytes: f64, measured: &[f64]) -> String {
         return parameter_text("value_bytes", &number_value(bytes));
     }
     match two_digits(bytes) {
-        bytes @ 1e6.. => format!("{} MB", bytes / 1e6),
-        bytes @ 1e3.. => format!("{} kB", bytes / 1e3),
-        bytes => format!("{bytes} B"),
+        bytes @ 1e6.. => amount(bytes / 1e6, "unit-megabytes"),
+        bytes @ 1e3.. => amount(bytes / 1e3, "unit-kilobytes"),
+        bytes => amount(bytes, "unit-bytes"),
     }
 }
 
@@ -25,10 +27,14 @@ pub fn size_text(bytes: f64, measured: &[f64]) -> String {
 pub fn rate_text(rate_mbit: f64, measured: &[f64]) -> String {
     let rate_mbit = if measured.contains(&rate_mbit) { rate_mbit } else { two_digits(rate_mbit) };
     if rate_mbit >= 1e3 {
-        format!("{} Gbit/s", rate_mbit / 1e3)
+        amount(rate_mbit / 1e3, "unit-gigabits-per-second")
     } else {
-        format!("{rate_mbit} Mbit/s")
+        amount(rate_mbit, "unit-megabits-per-second")
     }
+}
+
+fn amount(number: f64, unit: &str) -> String {
+    text!("amount", number = decimal(number), unit = text!(unit))
 }
 
 fn two_digits(number: f64) -> f64 {

@@ -3,8 +3,7 @@
 use super::systems::{CLUSTER_SHAPE, is_single_server};
 use crate::trials::{Trial, same};
 use distkv_core::netem::LinkModel;
-use distkv_experiment::figure::Adjusted;
-use distkv_experiment::{Parameter, Parameters, TrialKind, terms};
+use distkv_experiment::{Parameter, Parameters, TrialKind, terms, text};
 use serde_json::Value;
 
 /// A parameter that all trials of a figure share.
@@ -26,30 +25,20 @@ pub fn condition_text(key: &str, value: &Value) -> String {
     Parameter::named(key).term(value)
 }
 
-/// The name that the figure's `names` give to the `value` of a parameter, or else its default
-/// `text`. They may refer to it by that text, or as the experiment file has it.
-pub fn given_text(style: &Adjusted, value: &Value, text: String) -> String {
-    let spellings = value_spellings(value, &text);
-    spellings.iter().find_map(|spelling| style.names.get(spelling)).cloned().unwrap_or(text)
+/// The bandwidth of a trial as a phrase: `50 Mbit/s per node`, or `unlimited bandwidth`.
+pub fn bandwidth_text(trial: &Trial) -> String {
+    let value = condition_text("rate_mbit", trial.value("rate_mbit"));
+    let has_own_links =
+        trial.parameters().link_model().is_some_and(|model| model != LinkModel::Shared);
+    if has_own_links { text!("setting-per-node", value = value) } else { value }
 }
 
-/// The `name` of a system with those of its parts replaced that the figure's `names` key by their
-/// leading comma, such as `, leader writes`.
-pub fn with_given_parts(style: &Adjusted, mut name: String) -> String {
-    for (part, given) in style.names.iter().filter(|(key, _)| is_name_part(key)) {
-        name = name.replace(part, given);
-    }
-    name
-}
-
-/// True if this key of `names` stands for a part of any name.
-pub fn is_name_part(key: &str) -> bool {
-    key.starts_with(", ")
-}
-
-/// The keys by which `names` may refer to a `value` whose default is `text`.
-pub fn value_spellings(value: &Value, text: &str) -> Vec<String> {
-    std::iter::once(text).chain(value.as_str()).map(str::to_owned).collect()
+/// The size of a trial's values, or the range of their sizes.
+pub fn value_size_text(trial: &Trial) -> String {
+    let parameters = trial.parameters();
+    let range = parameters.value_range().unwrap_or([parameters.value_bytes; 2]);
+    let [low, high] = range.map(|bytes| parameter_text("value_bytes", &bytes.into()));
+    if low == high { low } else { text!("range", low = low, high = high) }
 }
 
 /// A value as an experiment file has it: 50, not 50.0, and a name without quotes.
@@ -71,15 +60,6 @@ pub fn policy_text(policy: &str) -> String {
     terms::policy_name(policy)
 }
 
-/// The `text` of a position at its tick, where the label of the axis names the unit.
-pub fn tick_text(key: &str, value: &Value, text: &str) -> String {
-    let parameter = Parameter::named(key);
-    match text.strip_prefix(&parameter.shown_text(value)) {
-        Some(rest) => parameter.tick_text(value) + rest,
-        None => text.to_owned(),
-    }
-}
-
 /// The value of `key` as figures name it among the `others` that are shown. A workload goes without
 /// its folder, unless that is needed to tell it from another.
 pub fn shown_value<'a>(
@@ -89,19 +69,21 @@ pub fn shown_value<'a>(
 ) -> Value {
     if key == "workload"
         && let Some(name) = workload_name(value)
-        && others.into_iter().all(|other| other == value || workload_name(other) != Some(name))
+        && others
+            .into_iter()
+            .all(|other| other == value || workload_name(other).as_ref() != Some(&name))
     {
         return name.into();
     }
     value.clone()
 }
 
-fn workload_name(value: &Value) -> Option<&str> {
+fn workload_name(value: &Value) -> Option<String> {
     let path = value.as_str()?;
     if ["-", "/dev/stdin"].contains(&path) || path.contains("/fd/") {
-        return Some("pipe");
+        return Some(text!("setting-piped-workload"));
     }
-    path.rsplit('/').next()
+    path.rsplit('/').next().map(str::to_owned)
 }
 
 /// Parameters that a caption names even if they have their default.
@@ -148,34 +130,21 @@ fn common_setting(key: &str, trials: &[&Trial]) -> Option<Setting> {
     if !trials.iter().all(|trial| trial.values().get(key).is_some_and(|own| same(own, value))) {
         return None;
     }
-    let has_range = |trial: &&Trial| trial.parameters().value_range().is_some();
+    let common = |text: fn(&Trial) -> String| {
+        let first = text(trials[0]);
+        trials.iter().all(|trial| text(trial) == first).then_some(first)
+    };
     let text = match key {
         "value_bytes" if kind == TrialKind::Codec => {
-            format!("{} shards", parameter_text(key, value))
+            text!("setting-shards", value = parameter_text(key, value))
         }
-        "rate_mbit" if trials.iter().all(|trial| has_own_links(trial)) => {
-            format!("{} per node", parameter_text(key, value))
+        "value_bytes" => {
+            text!("phrase-value-bytes", raw = plain_value(value), value = common(value_size_text)?)
         }
-        "value_bytes" if trials.iter().any(has_range) => common_value_range(trials)?,
+        "rate_mbit" => common(bandwidth_text).unwrap_or_else(|| condition_text(key, value)),
         _ => Parameter::named(key).caption_text(&shown_value(key, value, &[]))?,
     };
     Some(Setting { key: key.to_owned(), value: value.clone(), text })
-}
-
-fn common_value_range(trials: &[&Trial]) -> Option<String> {
-    let range = trials[0].parameters().value_range()?;
-    if trials.iter().any(|trial| trial.parameters().value_range() != Some(range)) {
-        return None;
-    }
-    let mut ends: Vec<String> =
-        range.into_iter().map(|bytes| parameter_text("value_bytes", &bytes.into())).collect();
-    ends.dedup();
-    Some(format!("{} values", ends.join(" to ")))
-}
-
-/// True if each node has a link with a limited bandwidth.
-fn has_own_links(trial: &Trial) -> bool {
-    trial.parameters().link_model().is_some_and(|model| model != LinkModel::Shared)
 }
 
 /// What the bandwidth limits, if that is the same in all `trials` that have a limit.

@@ -2,11 +2,11 @@
 //! `loss 2 %`, and this is the only reader of those words.
 
 use super::conditions::condition_text;
-use distkv_experiment::terms;
+use distkv_experiment::{terms, text};
 
 /// What happened at an event.
 enum Event {
-    /// A failure or a recovery.
+    /// A failure or a recovery, by its key in the catalogue.
     Incident(&'static str),
     /// A new value of a condition.
     Change(String),
@@ -15,7 +15,7 @@ enum Event {
 /// The event as a label: `node failure` or `2 % packet loss`. An unknown one keeps its words.
 pub fn event_name(stored: &str) -> String {
     match parse(stored) {
-        Some(Event::Incident(name)) => name.to_owned(),
+        Some(Event::Incident(key)) => text!("event-label", event = key),
         Some(Event::Change(condition)) => condition,
         None => stored.to_owned(),
     }
@@ -24,9 +24,9 @@ pub fn event_name(stored: &str) -> String {
 /// The event in a sentence: `the node failure` or `the change to 2 % packet loss`.
 pub fn event_phrase(stored: &str) -> String {
     match parse(stored) {
-        Some(Event::Incident(name)) => format!("the {name}"),
-        Some(Event::Change(condition)) => format!("the change to {condition}"),
-        None => format!("the event '{stored}'"),
+        Some(Event::Incident(key)) => text!("event-in-sentence", event = key),
+        Some(Event::Change(condition)) => text!("event-change-in-sentence", condition = condition),
+        None => text!("event-other-in-sentence", event = stored),
     }
 }
 
@@ -39,13 +39,13 @@ fn parse(stored: &str) -> Option<Event> {
         return None;
     }
     match stored.split(' ').collect::<Vec<_>>().as_slice() {
-        ["kill", "balancer", ..] => Some(Event::Incident("load balancer failure")),
-        ["kill", ..] => Some(Event::Incident("node failure")),
-        ["pause", ..] => Some(Event::Incident("node pause")),
+        ["kill", "balancer", ..] => Some(Event::Incident("balancer-failure")),
+        ["kill", ..] => Some(Event::Incident("failure")),
+        ["pause", ..] => Some(Event::Incident("pause")),
         ["restart"] => Some(Event::Incident("restart")),
-        ["resume"] => Some(Event::Incident("end of the pause")),
-        ["heal"] => Some(Event::Incident("network recovery")),
-        ["partition" | "partition:", ..] => Some(Event::Incident("network partition")),
+        ["resume"] => Some(Event::Incident("resume")),
+        ["heal"] => Some(Event::Incident("heal")),
+        ["partition" | "partition:", ..] => Some(Event::Incident("partition")),
         ["loss", percent, "%"] => change("loss_percent", percent),
         ["delay", milliseconds, "ms"] => change("delay_ms", milliseconds),
         [rate, "Mbit/s"] => change("rate_mbit", rate),

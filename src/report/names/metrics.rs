@@ -4,6 +4,7 @@ use crate::format::with_unit;
 use crate::trials::peak_metric;
 use distkv_experiment::metric::Metric;
 use distkv_experiment::quantity::Unit;
+use distkv_experiment::text;
 
 /// What an axis or a table shows.
 #[derive(Clone, Debug, PartialEq, Eq)]
@@ -22,17 +23,12 @@ impl Quantity {
 
 /// A metric in words. A throughput names its kind of operation if `read_share` allows only one.
 pub fn metric_name(metric: &Metric, read_share: Option<f64>) -> String {
-    let operation = match read_share {
-        Some(0.0) => "write",
-        Some(1.0) => "read",
-        Some(_) | None => return metric.what(),
-    };
-    if *metric == Metric::Throughput {
-        format!("{operation} throughput")
-    } else if *metric == peak_metric() {
-        format!("peak {operation} throughput")
-    } else {
-        metric.what()
+    match (read_share, metric) {
+        (Some(0.0), Metric::Throughput) => text!("throughput-of-writes"),
+        (Some(1.0), Metric::Throughput) => text!("throughput-of-reads"),
+        (Some(0.0), _) if *metric == peak_metric() => text!("peak-throughput-of-writes"),
+        (Some(1.0), _) if *metric == peak_metric() => text!("peak-throughput-of-reads"),
+        _ => metric.what(),
     }
 }
 

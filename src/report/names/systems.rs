@@ -1,10 +1,13 @@
 //! The names of systems: in legends, in tables and in sentences.
 
 use super::conditions::condition_text;
+use super::given::with_given_parts;
+use crate::comparisons::baseline::ROUTE;
 use crate::trials::{ParameterList, Trial};
 use distkv_core::config::NamedPolicy;
 use distkv_core::types::Code;
-use distkv_experiment::{DISTKV, Parameters, StoreKind, terms};
+use distkv_experiment::figure::Adjusted;
+use distkv_experiment::{DISTKV, Parameters, StoreKind, terms, text};
 use serde_json::Value;
 
 /// The parameters of a cluster, which say nothing about a single server.
@@ -13,8 +16,6 @@ const CLUSTER: [&str; 7] = ["policy", "store", "code", "nodes", "k", "m", "copie
 pub(super) const CLUSTER_SHAPE: [&str; 5] = ["code", "nodes", "k", "m", "copies"];
 /// The default policy, which is replication if its code is.
 const CRAFT: &str = "craft";
-/// The mark of a simulated series.
-const SIMULATED: &str = "simulated";
 
 /// The beginning of a name, and the parameters that it expresses.
 struct Stem {
@@ -27,13 +28,19 @@ impl Stem {
         Self { text, covers }
     }
 
-    /// The stem, followed by those of `parameters` that it does not express.
-    fn with<'a>(self, parameters: impl Iterator<Item = (&'a str, &'a Value)>) -> String {
+    /// The stem with its write route, followed by the other `parameters` that it does not express.
+    fn with<'a>(
+        self,
+        parameters: impl Iterator<Item = (&'a str, &'a Value)>,
+        style: &Adjusted,
+    ) -> String {
         let mut parts = vec![self.text];
         for (key, value) in parameters {
             // A simulated series has its mark, and a flag that is off needs none.
             let is_silent = key == "target" && value == "sim" || *value == false;
-            if !self.covers.contains(&key) && !is_silent {
+            if key == ROUTE && !parts[0].is_empty() {
+                parts[0] = with_route(&parts[0], value, style);
+            } else if !self.covers.contains(&key) && !is_silent {
                 parts.push(condition_text(key, value));
             }
         }
@@ -42,23 +49,55 @@ impl Stem {
     }
 }
 
+/// The name of a `system` with its `route` of writes. Leader writes go without saying.
+fn with_route(system: &str, route: &Value, style: &Adjusted) -> String {
+    match style.names.get(&route_part(route)) {
+        Some(given) => format!("{system}{given}"),
+        None if route == "any" => terms::with_any_node_writes(system),
+        None => system.to_owned(),
+    }
+}
+
+/// The key by which the `names` of a figure give a `route` of writes its suffix.
+pub fn route_part(route: &Value) -> String {
+    format!(", {}", condition_text(ROUTE, route))
+}
+
 /// A name with the mark of a simulated series, if it is one.
 pub fn legend_name(name: &str, is_simulated: bool) -> String {
-    if !is_simulated || name == SIMULATED {
+    if !is_simulated || name == source_name(true) {
         name.to_owned()
     } else {
-        format!("{name}, {SIMULATED}")
+        text!("series-simulated", name = name)
     }
+}
+
+/// The name of a series that only its source tells from the others.
+fn source_name(is_simulated: bool) -> String {
+    condition_text("target", &if is_simulated { "sim" } else { "processes" }.into())
 }
 
 /// The name of the series that has these `parameters` and `trials`.
 pub fn series_name(parameters: &ParameterList, trials: &[&Trial]) -> String {
+    name_in_style(&Adjusted::default(), parameters, trials)
+}
+
+/// The same with the parts that the `names` of a figure replace.
+pub fn given_series_name(
+    style: &Adjusted,
+    parameters: &ParameterList,
+    trials: &[&Trial],
+) -> String {
+    with_given_parts(style, name_in_style(style, parameters, trials))
+}
+
+fn name_in_style(style: &Adjusted, parameters: &ParameterList, trials: &[&Trial]) -> String {
     let Some(trial) = trials.first() else { return String::new() };
     let first = trial.parameters();
     let has_one_code = trials.iter().all(|trial| trial.parameters().code == first.code);
     if let Some(stem) = series_stem(parameters, trials, has_one_code) {
         let telling = |(key, value): &(&str, &Value)| !is_implied(key, value, first, has_one_code);
-        return stem.with(parameters.iter().filter(telling));
+        return stem.with(parameters.iter().filter(telling), style);
     }
     let terms = parameters.iter().map(|(key, value)| condition_text(key, value));
     let terms: Vec<String> = terms.filter(|term| !term.is_empty()).collect();
@@ -71,10 +110,8 @@ pub fn series_name(parameters: &ParameterList, trials: &[&Trial]) -> String {
     let name = system(trial);
     if trials.iter().all(|trial| system(trial) == name) {
         name
-    } else if trial.is_simulated() {
-        SIMULATED.to_owned()
     } else {
-        "measured".to_owned()
+        source_name(trial.is_simulated())
     }
 }
 
@@ -101,7 +138,10 @@ fn series_stem(parameters: &ParameterList, trials: &[&Trial], has_one_code: bool
     let names_system = has_policy || parameters.contains("store");
     let is_ours = policy.parse::<NamedPolicy>().is_ok();
     if names_system && is_single_server(trial) {
-        return Some(Stem::new(format!("{} (1 server)", store_title(trial)?), &CLUSTER));
+        return Some(Stem::new(
+            text!("series-single-server", store = store_title(trial)?),
+            &CLUSTER,
+        ));
     }
     if names_system && let Some(store) = store_title(trial) {
         return Some(Stem::new(store, &["policy", "store"]));
@@ -143,9 +183,10 @@ pub fn system_name<'a>(
     let stem = match known("code") {
         _ if parameters.is_empty() => Stem::new(String::new(), &[]),
         _ if is_complete && !is_ours => Stem::new(series.to_owned(), &CLUSTER),
-        Some(code) if !is_ours || parameters.contains("store") => {
-            Stem::new(format!("{series} with {}", terms::code_name(code)), SYSTEM)
-        }
+        Some(code) if !is_ours || parameters.contains("store") => Stem::new(
+            text!("series-store-with-code", store = series, code = terms::code_name(code)),
+            SYSTEM,
+        ),
         _ if !parameters.contains("policy") && !parameters.contains("code") => {
             Stem::new(String::new(), &[])
         }
@@ -153,7 +194,7 @@ pub fn system_name<'a>(
         Some(code) => Stem::new(terms::coded_system_name(policy, code), SYSTEM),
         None => Stem::new(terms::policy_name(policy), &["policy", "store"]),
     };
-    stem.with(parameters.iter())
+    stem.with(parameters.iter(), &Adjusted::default())
 }
 
 pub(super) fn is_single_server(trial: &Trial) -> bool {

@@ -85,7 +85,7 @@ fn method(experiment: &ExperimentReport<'_>) -> String {
 
 fn ratios_table(experiment: &ExperimentReport<'_>) -> Table {
     let rows = experiment.figures.iter().flat_map(|report| report.ratio_rows.iter().cloned());
-    Table::for_people(ratios::HEADINGS, rows)
+    Table::for_people(ratios::headings().iter().map(String::as_str), rows)
 }
 
 /// The intervals of each figure; empty if no figure has any.

@@ -8,8 +8,20 @@ use crate::format::ratio_text;
 use crate::format::table::Field;
 use crate::names::metric_label;
 use crate::trials::Note;
+use distkv_experiment::text;
 
-pub const HEADINGS: [&str; 6] = ["figure", "metric", "point", "series", "baseline", "ratio"];
+/// The headings above the [`rows`].
+pub fn headings() -> [String; 6] {
+    [
+        "ratios-figure",
+        "ratios-metric",
+        "ratios-point",
+        "ratios-series",
+        "ratios-baseline",
+        "ratios-ratio",
+    ]
+    .map(|entry| text!(entry))
+}
 
 /// A row for each point of `figure` that has a baseline.
 pub fn rows(figure: &Figure) -> Vec<Vec<Field>> {
@@ -35,7 +47,7 @@ pub fn rows(figure: &Figure) -> Vec<Vec<Field>> {
                 Field::Text(metric_label(&panel.metric)),
                 Field::Text(position),
                 Field::plain(&panel.series[row.series].legend),
-                Field::plain(figure.baseline_name()),
+                Field::Text(figure.baseline_name()),
                 Field::Text(format!("{}{}{doubt}", bounded.sign(), ratio_text(&estimate))),
             ]);
         }

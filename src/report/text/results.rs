@@ -11,6 +11,7 @@ use distkv_experiment::Parameter;
 use distkv_experiment::figure::PERCENTILE;
 use distkv_experiment::quantity::Unit;
 use distkv_experiment::stats::Estimate;
+use distkv_experiment::text;
 use serde_json::Value;
 
 /// It stands for each result of a comparison that the run lacks.
@@ -63,7 +64,7 @@ pub fn of_figure(figure: &Figure) -> Vec<NamedResult> {
         for bound in panel.points().into_iter().flat_map(|points| &points.bounds) {
             for point in &bound.points {
                 let x = on_axis(&panel.x_axis, point.position);
-                add(&[&bound.name, &x], exactly(point.y), unit, Bounded::Exact);
+                add(&[&bound.english_name, &x], exactly(point.y), unit, Bounded::Exact);
             }
         }
     }
@@ -81,9 +82,9 @@ pub fn slug(text: &str) -> String {
 
 fn amount(value: f64, unit: Unit) -> String {
     if unit == Unit::Times {
-        factor_text(value) + "x"
+        text!("factor", number = factor_text(value))
     } else if unit == Unit::PerByte {
-        number_text(value) + "x"
+        text!("factor", number = number_text(value))
     } else if unit == Unit::Count && value.fract() == 0.0 {
         format!("{value:.0}")
     } else {

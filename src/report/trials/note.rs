@@ -72,13 +72,13 @@ impl Note {
     }
 
     /// The words for readers.
-    pub fn term(self) -> &'static str {
+    pub fn term(self) -> String {
         terms::note(self.0)
     }
 
     /// The terms of `notes`, with `separator` between them.
     pub fn join(notes: &[Self], separator: &str) -> String {
-        let terms: Vec<&str> = notes.iter().map(|note| note.term()).collect();
+        let terms: Vec<String> = notes.iter().map(|note| note.term()).collect();
         terms.join(separator)
     }
 
@@ -101,6 +101,6 @@ impl Note {
 
 impl std::fmt::Display for Note {
     fn fmt(&self, formatter: &mut std::fmt::Formatter<'_>) -> std::fmt::Result {
-        formatter.write_str(self.term())
+        formatter.write_str(&self.term())
     }
 }

@@ -2,9 +2,12 @@
 //! operation.
 
 use super::Metric;
+use crate::language::decimal;
 use crate::model::quantity::{ALL_KINDS, OPERATION_KINDS};
 use crate::model::result::{StoredLatency, TrialResult};
 use crate::model::stats::Estimate;
+use crate::model::terms::operation_name;
+use crate::text;
 use distkv_bench::{Phase, value_at_percentile};
 use hdrhistogram::Histogram;
 
@@ -127,15 +130,12 @@ impl Statistic {
 
     /// The name for readers: `p99 write latency`.
     pub(super) fn term(self, operation: &str) -> String {
-        let latency = match operation {
-            ALL_KINDS => "latency".to_owned(),
-            _ => format!("{} latency", crate::model::terms::operation_name(operation)),
+        let (entry, percent) = match self {
+            Self::Percentile(percent) => ("latency-percentile", decimal(percent)),
+            Self::Mean => ("latency-mean", String::new()),
+            Self::Whole => ("latency", String::new()),
         };
-        match self {
-            Self::Percentile(percent) => format!("p{percent} {latency}"),
-            Self::Mean => format!("mean {latency}"),
-            Self::Whole => latency,
-        }
+        text!(entry, kind = operation, operation = operation_name(operation), percent = percent)
     }
 }
 

@@ -19,6 +19,8 @@ pub use latency::Statistic;
 
 use super::quantity::{self, ALL_KINDS, OPERATION_KINDS, Unit};
 use super::result::{StoredLatency, TimelinePoint, TrialResult};
+use super::terms;
+use crate::text;
 use serde::{Deserialize, Serialize};
 use std::fmt;
 use std::str::FromStr;
@@ -119,10 +121,7 @@ impl Metric {
         if let Some((operation, statistic)) = self.latency() {
             return statistic.term(operation);
         }
-        match self.row().and_then(|row| row.term) {
-            Some(term) => term.to_owned(),
-            None => self.written_words(),
-        }
+        terms::entry("metric", &self.to_string(), &[]).unwrap_or_else(|| self.written_words())
     }
 
     /// The words by which files name the metric as a part of a stacked bar.
@@ -144,7 +143,7 @@ impl Metric {
     /// Returns a readable name for the metric, followed by its unit.
     pub fn label(&self) -> String {
         let (what, unit) = (self.what(), self.unit());
-        if unit.is_empty() { what } else { format!("{what} ({unit})") }
+        if unit.is_empty() { what } else { text!("label-with-unit", label = what, unit = unit) }
     }
 
     /// Returns the symbol of the metric's unit, such as `ms`.

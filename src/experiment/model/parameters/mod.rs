@@ -94,15 +94,10 @@ pub struct Parameter<'a> {
     /// True for a setting in which DistKV may differ from a baseline of another store.
     pub is_own: bool,
     pub(crate) column_group: u16,
-    axis: Option<&'static str>,
-    /// The unit that the label of an axis names.
-    pub unit: Option<&'static str>,
+    unit: Option<&'static str>,
+    is_unsaid: bool,
     text: Text,
-    shown: Option<&'static str>,
-    names: &'static [(&'static str, &'static str)],
-    caption: Option<&'static str>,
-    pub(crate) zero: Option<[&'static str; 2]>,
-    /// A value that fits neither pattern, and its words.
+    pub(crate) zero: Option<&'static str>,
     exception: Option<[&'static str; 2]>,
 }
 
@@ -146,12 +141,9 @@ const fn of(scope: Scope) -> Parameter<'static> {
         is_compared: false,
         is_own: false,
         column_group: 0,
-        axis: None,
         unit: None,
+        is_unsaid: false,
         text: Text::Pattern("{}"),
-        shown: None,
-        names: &[],
-        caption: Some("{name} {}"),
         zero: None,
         exception: None,
     }
@@ -198,24 +190,9 @@ impl Parameter<'_> {
         Self { column_group, ..self }
     }
 
-    /// Sets the label of an axis, which is otherwise the name.
-    const fn axis(self, label: &'static str) -> Self {
-        Self { axis: Some(label), ..self }
-    }
-
-    /// Sets the unit that the label of an axis names. Sizes and times have theirs at each tick.
-    const fn unit(self, unit: &'static str) -> Self {
-        Self { unit: Some(unit), ..self }
-    }
-
-    /// Sets the words around a value for readers, if they differ from those of [`Self::text`].
-    const fn shown(self, pattern: &'static str) -> Self {
-        Self { shown: Some(pattern), ..self }
-    }
-
-    /// Sets the names that readers see for some values.
-    const fn names(self, names: &'static [(&'static str, &'static str)]) -> Self {
-        Self { names, ..self }
+    /// Sets the entry of the unit that an axis names. Sizes and times have theirs at each tick.
+    const fn unit(self, entry: &'static str) -> Self {
+        Self { unit: Some(entry), ..self }
     }
 
     /// Sets the words around a value, which stands in the place of `{}`. Experiment files refer to
@@ -229,28 +206,23 @@ impl Parameter<'_> {
         Self { text: Text::Seconds, ..self }
     }
 
-    /// Shows true as these words, and false as nothing.
+    /// Writes true as these words, and false as nothing.
     const fn flag(self, words: &'static str) -> Self {
         Self { text: Text::Flag(words), ..self }
     }
 
-    /// Sets the phrase in captions and legends. `{}` is the value with its words, `{value}` is without
-    /// them, and `{percent}` is a hundred times the value.
-    const fn caption(self, pattern: &'static str) -> Self {
-        Self { caption: Some(pattern), ..self }
-    }
-
     /// Leaves it out of captions.
     const fn unsaid(self) -> Self {
-        Self { caption: None, ..self }
+        Self { is_unsaid: true, ..self }
     }
 
+    /// Sets the written words of a value that does not fit those of [`Self::text`].
     const fn except(self, value: &'static str, words: &'static str) -> Self {
         Self { exception: Some([value, words]), ..self }
     }
 
-    /// Sets the words for 0, if that value has no place among the other numbers.
-    const fn zero(self, text: &'static str, caption: &'static str) -> Self {
-        Self { zero: Some([text, caption]), ..self }
+    /// Sets the written words for 0, if that value has no place among the other numbers.
+    const fn zero(self, words: &'static str) -> Self {
+        Self { zero: Some(words), ..self }
     }
 }

@@ -171,8 +171,9 @@ impl<'a> Dataset<'a> {
     }
 
     /// The baseline as a sentence names it.
-    pub fn baseline_name(&self) -> &'a str {
-        self.panel.map_or_else(|| self.figure.baseline_name(), Panel::baseline_name)
+    pub fn baseline_name(&self) -> String {
+        self.panel
+            .map_or_else(|| self.figure.baseline_name(), |panel| panel.baseline_name().to_owned())
     }
 
     /// The name of the system with this index.
@@ -182,7 +183,7 @@ impl<'a> Dataset<'a> {
 
     /// The name of the system with this index, or else that of the baseline.
     pub fn reference_name(&self, index: Option<usize>) -> String {
-        index.map_or_else(|| self.baseline_name().to_owned(), |index| self.system_name(index))
+        index.map_or_else(|| self.baseline_name(), |index| self.system_name(index))
     }
 
     /// False if all systems are simulated, since the answer then says so once.

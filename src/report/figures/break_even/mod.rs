@@ -208,7 +208,7 @@ impl<'a> BreakEvenPanel<'a> {
             panel,
             plot: surface.break_even.as_deref()?,
             subject: &panel.series[surface.series],
-            baseline: surface.baseline_name(&panel.series),
+            baseline: surface.baseline_name(panel),
         })
     }
 

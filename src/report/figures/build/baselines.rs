@@ -7,10 +7,11 @@ use crate::comparisons::baseline::{self, MissingBaseline, Search};
 use crate::figures::{Baseline, BaselineSize, Pairing, Place, Row, SameRoute};
 use crate::names::{condition_text, policy_text, series_name};
 use crate::points::Point;
-use crate::trials::{ParameterList, Trial};
+use crate::trials::Trial;
 use distkv_experiment::figure::FigureSpec;
+use distkv_experiment::language::in_english;
 use distkv_experiment::stats::Estimate;
-use distkv_experiment::{BaselineBy, Experiment, terms};
+use distkv_experiment::{BaselineBy, Experiment, terms, text};
 use distkv_store::system::quoting::one_line;
 use serde_json::Value;
 use std::cell::LazyCell;
@@ -80,7 +81,8 @@ impl<'g, 'a> Baselines<'g, 'a> {
                 if *search == Search::Absent { &anywhere[index] } else { search }
             {
                 let x_text = &grid.x_axis.values[subject.cell.x].text;
-                let point = format!("{} at {x_text}", subject.group.legend());
+                let point =
+                    text!("figure-point", series = subject.group.legend(), position = x_text);
                 baselines.unpaired.push(Unpaired { point, reason: reason.clone() });
             }
         }
@@ -129,29 +131,37 @@ impl<'g, 'a> Baselines<'g, 'a> {
 
     /// Describes the baseline that the experiment file calls `selector`.
     pub fn describe(&self, selector: &str, spec: &FigureSpec) -> Baseline {
-        let given_name = spec.adjusted.names.get(selector).map(|name| one_line(name));
-        let is_plain_replication = given_name.is_none() && selector == "replicate";
+        let style = &spec.adjusted;
+        let given = style.names.get(selector).map(|name| one_line(name));
+        let sizes = self.sizes();
         let trials: Vec<&Trial> =
             self.pairs.iter().map(|pair| pair.baseline.point.first_trial()).collect();
-        let mut baseline = Baseline {
-            name: given_name.unwrap_or_else(|| selector_text(selector, &trials)),
-            sizes: self.sizes(),
-        };
-        if !baseline.sizes.is_empty() {
-            if trials.iter().any(|trial| trial.parameters().baseline_by == BaselineBy::Tolerance) {
-                baseline.name.push_str(" that tolerates as many failures");
+        let is_replication = given.is_none() && selector == "replicate" && !trials.is_empty();
+        let by_tolerance =
+            trials.iter().any(|trial| trial.parameters().baseline_by == BaselineBy::Tolerance);
+        let sized = if by_tolerance { "baseline-by-tolerance" } else { "baseline-by-nodes" };
+        let default_name = || {
+            let system = given.clone().unwrap_or_else(|| selector_text(selector, &trials));
+            if !sizes.is_empty() {
+                text!(sized, system = system)
+            } else if is_replication {
+                series_name(&[("policy", Value::from(selector))].into_iter().collect(), &trials)
             } else {
-                baseline.name.push_str(" on as many nodes");
+                system
             }
-        } else if let Some(group) = self.only_series() {
-            baseline.name.clone_from(&group.name);
-        } else if is_plain_replication && !trials.is_empty() {
-            let by_policy: ParameterList =
-                [("policy", Value::from(selector))].into_iter().collect();
-            baseline.name = series_name(&by_policy, &trials);
-        }
-        baseline.name = spec.adjusted.shown(&baseline.name);
-        baseline
+        };
+        let name = match self.only_series() {
+            Some(group) if sizes.is_empty() => group.name.clone(),
+            Some(_) | None => default_name(),
+        };
+        let in_sentence = match style.names.get(&name) {
+            None if is_replication && !sizes.is_empty() => {
+                text!(sized, system = text!("baseline-replication"))
+            }
+            Some(_) | None => style.shown(&name),
+        };
+        let english_name = style.shown(&in_english(default_name));
+        Baseline { name: style.shown(&name), in_sentence, english_name, sizes }
     }
 
     /// The series that is the baseline of all other series, if one is.

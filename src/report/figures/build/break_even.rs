@@ -69,7 +69,7 @@ fn of_one_system(
     surface.break_even = Some(Box::new(BreakEven::new(points)));
     let series = &panel.series[surface.series];
     panel.label =
-        Some(PanelLabel { value: series.legend.as_str().into(), name: series.legend.clone() });
+        Some(PanelLabel { value: series.english_legend().into(), name: series.legend.clone() });
     Ok(Some(figure))
 }
 

@@ -3,16 +3,18 @@
 use super::axes::{customary_rank, measured_values, position};
 use super::select;
 use crate::figures::{Axis, AxisValue, Mechanism, Mixed, Origin, Series, Source};
+use crate::format::listed;
 use crate::names::{
-    axis_label, condition_text, given_text, legend_name, parameter_text, series_name, shown_value,
-    with_given_parts,
+    axis_label, condition_text, given_series_name, legend_name, refers_to, series_name, shown_value,
 };
 use crate::points::Point;
 use crate::trials::{Note, ParameterList, Trial};
+use distkv_core::types::Code;
 use distkv_experiment::facts::machines;
-use distkv_experiment::figure::{FigureKind, FigureSpec, PERCENTILE};
+use distkv_experiment::figure::{Adjusted, FigureKind, FigureSpec, PERCENTILE};
+use distkv_experiment::language::in_english;
 use distkv_experiment::metric::Metric;
-use distkv_experiment::{Experiment, TrialKind};
+use distkv_experiment::{Experiment, TrialKind, terms, text};
 use serde_json::Value;
 use std::borrow::Cow;
 use std::collections::{BTreeMap, BTreeSet};
@@ -36,6 +38,8 @@ pub struct Group<'a> {
     pub parameters: ParameterList,
     /// The name for readers, or the one that the figure gives it.
     pub name: String,
+    /// Its default name in English.
+    english_name: String,
     pub is_simulated: bool,
     is_renamed: bool,
     /// What the figure gives it in place of its name and the mark of a simulation.
@@ -98,10 +102,16 @@ impl<'a> Grid<'a> {
         if has_percentile {
             grid.remove_cells_without(&spec.y);
         }
-        if spec.x == "nodes" {
-            grid.name_codes_on_x();
+        match spec.x.as_str() {
+            "nodes" => grid.name_codes_on_x(),
+            "policy" => grid.name_systems_on_x(),
+            "code" if spec.series.iter().any(|key| key == "policy") => grid.bare_codes_on_x(),
+            _ => {}
         }
-        grid.name_groups();
+        for axis in [&mut grid.x_axis, &mut grid.y_axis] {
+            rename_values(axis, &spec.adjusted);
+        }
+        grid.name_groups(&spec.adjusted);
         grid.sort_groups(experiment, spec, &plotted);
         grid.rename_groups(spec);
         Ok(grid)
@@ -164,6 +174,7 @@ impl<'a> Grid<'a> {
             self.groups.push(Group {
                 parameters,
                 name: String::new(),
+                english_name: String::new(),
                 is_simulated,
                 is_renamed: false,
                 given_legend: None,
@@ -205,21 +216,54 @@ impl<'a> Grid<'a> {
         }
         for (nodes, codes) in self.x_axis.values.iter_mut().zip(&codes) {
             if let (1, Some(code)) = (codes.len(), codes.first()) {
-                nodes.text = format!("{} ({code})", nodes.text);
+                for text in [&mut nodes.text, &mut nodes.tick] {
+                    *text = text!("tick-with-code", nodes = text.as_str(), code = *code);
+                }
             }
         }
     }
 
-    fn name_groups(&mut self) {
+    /// Names each of our policies with its code, if it has only one.
+    fn name_systems_on_x(&mut self) {
+        for position in 0..self.x_axis.values.len() {
+            let systems: BTreeSet<String> = self
+                .points_at(position)
+                .map(|point| terms::system_name(point.parameters()))
+                .collect();
+            if let (1, Some(system)) = (systems.len(), systems.first()) {
+                let policy = &mut self.x_axis.values[position];
+                (policy.text, policy.tick) = (system.clone(), system.clone());
+            }
+        }
+    }
+
+    /// Gives each code a tick such as `3+2` or `5 replicas`. Its usual name is that of one system,
+    /// and would contradict the series of the other policies.
+    fn bare_codes_on_x(&mut self) {
+        for position in &mut self.x_axis.values {
+            let Some(Ok(code)) = position.value.as_str().map(str::parse::<Code>) else { continue };
+            position.tick = match code.k() {
+                1 => text!("tick-replicas", count = code.n()),
+                _ => code.to_string(),
+            };
+        }
+    }
+
+    fn name_groups(&mut self, style: &Adjusted) {
         for group in &mut self.groups {
-            group.name = series_name(&group.parameters, &group.trials());
+            let trials = group.trials();
+            group.name = given_series_name(style, &group.parameters, &trials);
+            group.english_name = in_english(|| series_name(&group.parameters, &trials));
         }
         // A single server is measured again beside clusters of each size.
-        let legends: Vec<String> = self.groups.iter().map(Group::legend).collect();
-        for (group, legend) in self.groups.iter_mut().zip(&legends) {
-            if legends.iter().filter(|other| *other == legend).count() > 1 {
+        let identity = |group: &Group<'_>| (group.english_name.clone(), group.is_simulated);
+        let identities: Vec<_> = self.groups.iter().map(identity).collect();
+        for (group, own) in self.groups.iter_mut().zip(&identities) {
+            if identities.iter().filter(|other| *other == own).count() > 1 {
                 let nodes = group.trials()[0].parameters().nodes;
-                group.name = format!("{} beside {nodes} nodes", group.name);
+                let beside = |name: &str| text!("series-beside-nodes", name = name, nodes = nodes);
+                group.name = beside(&group.name);
+                group.english_name = in_english(|| beside(&group.english_name));
             }
         }
     }
@@ -245,14 +289,15 @@ impl<'a> Grid<'a> {
     fn rename_groups(&mut self, spec: &FigureSpec) {
         let defaults: Vec<String> = self.groups.iter().map(|group| group.name.clone()).collect();
         for group in &mut self.groups {
-            let legend = group.legend();
-            let mut names = spec.adjusted.names.iter();
-            group.given_legend = spec.adjusted.names.get(&legend).cloned();
-            if let Some((_, new)) = names.find(|(old, _)| group.is_named(old)) {
+            let names = &spec.adjusted.names;
+            if group.is_simulated {
+                let legend = in_english(|| legend_name(&group.english_name, true));
+                let by_english = || Some(names.iter().find(|(old, _)| refers_to(old, &legend))?.1);
+                group.given_legend = names.get(&group.legend()).or_else(by_english).cloned();
+            }
+            if let Some((_, new)) = names.iter().find(|(old, _)| group.is_named(old)) {
                 group.name.clone_from(new);
                 group.is_renamed = true;
-            } else {
-                group.name = with_given_parts(&spec.adjusted, group.name.clone());
             }
         }
         // Legends and tables would merge two series that were given one name.
@@ -288,7 +333,7 @@ impl<'a> Group<'a> {
 
     /// True if an experiment file may refer to it by `name`: by its parameters, or by a name.
     pub fn is_named(&self, name: &str) -> bool {
-        self.written_name() == name || self.name == name
+        self.series().is_named(name)
     }
 
     pub fn legend(&self) -> String {
@@ -296,11 +341,14 @@ impl<'a> Group<'a> {
     }
 
     pub fn series(&self) -> Series {
-        let source = if self.is_simulated { Source::Simulated } else { Source::Measured };
-        let mut series = Series::new(&self.name, source, self.parameters.clone());
-        series.legend = self.legend();
-        series.is_renamed = self.is_renamed;
-        series
+        Series {
+            legend: self.legend(),
+            name: self.name.clone(),
+            english_name: self.english_name.clone(),
+            source: if self.is_simulated { Source::Simulated } else { Source::Measured },
+            parameters: self.parameters.clone(),
+            is_renamed: self.is_renamed,
+        }
     }
 }
 
@@ -312,16 +360,22 @@ fn y_key(spec: &FigureSpec) -> &str {
 fn axis(spec: &FigureSpec, key: &str, values: &[Value]) -> Axis {
     let axis_value = |value: &Value| AxisValue {
         value: value.clone(),
-        text: given_text(
-            &spec.adjusted,
-            value,
-            parameter_text(key, &shown_value(key, value, values)),
-        ),
+        ..AxisValue::new(key, shown_value(key, value, values))
     };
     Axis {
         key: key.to_owned(),
         label: spec.adjusted.shown(&axis_label(key)),
         values: values.iter().map(axis_value).collect(),
+    }
+}
+
+/// Applies the names that the figure's block gives to the values of `axis`.
+fn rename_values(axis: &mut Axis, style: &Adjusted) {
+    for position in &mut axis.values {
+        let spellings = position.spellings(&axis.key);
+        if let Some(given) = spellings.iter().find_map(|spelling| style.names.get(spelling)) {
+            (position.text, position.tick) = (given.clone(), given.clone());
+        }
     }
 }
 
@@ -403,11 +457,11 @@ fn missing_points(
         let series = series_name(&point.select(&spec.series), &[point.first_trial()]);
         let texts: Vec<String> =
             axis_keys.iter().map(|key| condition_text(key, point.value(key))).collect();
-        let position = texts.join(" and ");
+        let position = listed(&texts);
         missing.insert(if position.is_empty() {
             series
         } else {
-            format!("{series} at {position}")
+            text!("figure-point", series = series, position = position)
         });
     }
     missing.into_iter().collect()

@@ -6,6 +6,7 @@ use crate::points::Point;
 use distkv_experiment::figure::{Adjusted, AxisSpec, FigureKind, FigureSpec, ScaleKind, Width};
 use distkv_experiment::metric::Metric;
 use distkv_experiment::quantity::ALL_KINDS;
+use distkv_experiment::text;
 use distkv_experiment::{Experiment, Parameters};
 use std::collections::BTreeMap;
 
@@ -90,7 +91,7 @@ fn latency_spec(plain: &FigureSpec) -> Option<FigureSpec> {
     };
     Some(FigureSpec {
         id,
-        title: "Latency versus throughput".to_owned(),
+        title: text!("title-load-curve"),
         x: "clients".to_owned(),
         // The median of a mixed load would jump between its kinds of operation.
         y: Metric::Quantity(format!("{ALL_KINDS}_mean")),

@@ -10,6 +10,7 @@ use distkv_experiment::figure::{AxisSpec, FigureKind, FigureSpec};
 use distkv_experiment::metric::Metric;
 use distkv_experiment::panel::{Calculated, Content, Panel as PanelSpec, PanelKind};
 use distkv_experiment::stats::Estimate;
+use distkv_experiment::text;
 use distkv_experiment::{DiskFailures, Experiment, Parameters};
 
 /// One panel, before it is built.
@@ -76,21 +77,26 @@ impl<'s, 'a> Part<'s, 'a> {
     }
 
     fn build(&self, experiment: &Experiment) -> Option<Panel> {
-        let mut spec = self.spec.clone();
-        let is_raised_to_peak =
-            self.panel.content == Content::Measured(Metric::Throughput) && spec.y == peak_metric();
-        let prefix = if is_raised_to_peak { "peak " } else { "" };
-        let mut name = placeholders::fill(&self.panel.name, &self.points);
-        if matches!(spec.kind, FigureKind::Surface { .. }) {
-            name = spec.adjusted.shown(&format!("{prefix}{name}"));
-        } else if let Some(label) = &mut spec.adjusted.y.label {
-            label.insert_str(0, prefix);
-            name = spec.adjusted.shown(&name);
+        let mut panel = panel::build(experiment, &self.spec, &self.points).ok()??;
+        let mut plotted = self.points.clone();
+        plotted.retain(|point| panel.origin.has(point));
+        let is_raised_to_peak = self.panel.content == Content::Measured(Metric::Throughput)
+            && panel.metric == peak_metric();
+        let at_peak = |name: &str| {
+            if is_raised_to_peak { text!("panel-at-peak", name = name) } else { name.to_owned() }
+        };
+        let title = placeholders::fill(&self.panel.name, &plotted);
+        let style = &mut panel.style;
+        let name = if matches!(self.spec.kind, FigureKind::Surface { .. }) {
+            style.shown(&at_peak(&title))
+        } else if let Some(label) = &mut style.y.label {
+            *label = at_peak(label);
+            style.shown(&title)
         } else {
-            name = spec.adjusted.shown(&format!("{prefix}{name}"));
-            spec.adjusted.y.label = Some(name.clone());
-        }
-        let mut panel = panel::build(experiment, &spec, &self.points).ok()??;
+            let name = style.shown(&at_peak(&title));
+            style.y.label = Some(name.clone());
+            name
+        };
         panel.label = Some(PanelLabel { value: self.panel.column.as_str().into(), name });
         if let Content::Calculated(quantity) = self.panel.content {
             panel = calculated(panel, quantity, &self.points)?;

@@ -21,11 +21,12 @@ mod tests;
 mod timelines;
 
 use super::published::{flexraft, thesis};
-use super::{Extras, Figure, FigureError, Mixed, Panel, PanelLabel, Split};
+use super::{Extras, Figure, FigureError, Mixed, Panel, PanelLabel, Split, replaceable};
 use crate::names::{condition_text, given_text, shown_value};
 use crate::points::{Point, PointTable};
 use crate::trials::matches;
 use distkv_experiment::figure::{FigureKind, FigureSpec};
+use distkv_experiment::language;
 use distkv_experiment::metric::Metric;
 use distkv_experiment::{Experiment, FaultStep};
 use serde_json::Value;
@@ -42,14 +43,46 @@ pub fn build_all(
     for experiment in experiments {
         let points = table.of(&experiment.id);
         for spec in &experiment.figures {
-            let family = build_family(experiment, spec, &points);
+            let spec = with_translated_names(experiment, spec, &points);
+            let family = build_family(experiment, &spec, &points);
             for mut figure in family.map_err(|mixed| mixed.in_figure(&spec.id))? {
-                annotate(&mut figure, experiment, spec);
+                annotate(&mut figure, experiment, &spec);
                 all_figures.push(figure);
             }
         }
     }
     Ok(all_figures)
+}
+
+/// `spec`, in which each key of `names` that is an English text stands for its translation too.
+fn with_translated_names(
+    experiment: &Experiment,
+    spec: &FigureSpec,
+    points: &[&Point<'_>],
+) -> FigureSpec {
+    let mut translated = spec.clone();
+    if spec.adjusted.names.is_empty() || language::is_english() {
+        return translated;
+    }
+    let texts = || default_texts(experiment, spec, points);
+    for (english, text) in language::in_english(texts).into_iter().zip(texts()) {
+        if let Some(given) = spec.adjusted.names.get(&english) {
+            translated.adjusted.names.entry(text).or_insert_with(|| given.clone());
+        }
+    }
+    translated
+}
+
+/// The texts that `names` can replace in the figures of `spec`, before any is replaced.
+pub(super) fn default_texts(
+    experiment: &Experiment,
+    spec: &FigureSpec,
+    points: &[&Point<'_>],
+) -> Vec<String> {
+    let mut plain = spec.clone();
+    plain.adjusted.names.clear();
+    let figures = build_family(experiment, &plain, points).unwrap_or_default();
+    figures.iter().flat_map(replaceable::texts).collect()
 }
 
 /// The figure of `spec`, preceded by its peak and followed by its load curve if it has these.

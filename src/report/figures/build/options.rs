@@ -34,7 +34,8 @@ fn x_notes(panel: &Panel, templates: &[String], points: &[&Point<'_>]) -> Vec<Ve
     for position in &axis.values {
         let mut here = points.to_vec();
         here.retain(|point| same(point.value(&axis.key), &position.value));
-        notes.push(templates.iter().map(|template| placeholders::fill(template, &here)).collect());
+        let note = |template: &String| panel.style.shown(&placeholders::fill(template, &here));
+        notes.push(templates.iter().map(note).collect());
     }
     notes
 }

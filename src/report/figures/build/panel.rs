@@ -9,6 +9,7 @@ use crate::points::Point;
 use crate::trials::peak_metric;
 use distkv_experiment::Experiment;
 use distkv_experiment::figure::{FigureKind, FigureSpec, PERCENTILE};
+use distkv_experiment::text;
 
 /// The numbers of a panel, and how they are drawn.
 pub struct Content {
@@ -38,7 +39,7 @@ pub fn build(
             Some(_) | None => {
                 let has_codec = grid.trials().iter().any(|trial| trial.result().codec.is_some());
                 if has_codec && spec.x == "value_bytes" {
-                    x_axis.label = spec.adjusted.shown("shard size");
+                    x_axis.label = spec.adjusted.shown(&text!("axis-shard-size"));
                 }
                 points::build(spec, &grid, &baselines)
             }
@@ -87,8 +88,9 @@ pub fn build(
         panel.origin.trials_min = fewest;
         panel.origin.trials_max = most;
         if let [first, others @ ..] = baselines.unpaired.as_slice() {
-            let more = if others.is_empty() { "" } else { " and others" };
-            panel.missing_points.push(format!("the baseline of {}{more}", first.point));
+            let missing =
+                text!("figure-missing-baseline", point = &first.point, others = others.len());
+            panel.missing_points.push(missing);
         }
     }
     Ok(Some(panel))
@@ -119,6 +121,7 @@ fn baseline(
     let mut baseline = Baselines::default().describe(selector, spec);
     if let Some(group) = grid.groups.iter().find(|group| group.written_name() == selector) {
         baseline.name.clone_from(&group.name);
+        baseline.in_sentence.clone_from(&group.name);
     }
     Some(baseline)
 }

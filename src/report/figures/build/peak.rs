@@ -6,6 +6,7 @@ use crate::points::Point;
 use crate::trials::peak_metric;
 use distkv_experiment::figure::{FigureKind, FigureSpec};
 use distkv_experiment::metric::Metric;
+use distkv_experiment::text;
 
 /// The figure `plain` at the peak; None unless it compares throughputs at one number of clients.
 pub fn spec(plain: &FigureSpec) -> Option<FigureSpec> {
@@ -15,9 +16,8 @@ pub fn spec(plain: &FigureSpec) -> Option<FigureSpec> {
     {
         return None;
     }
-    let mut spec = FigureSpec { id: ids::peak(&plain.id), y: peak_metric(), ..plain.clone() };
-    spec.title.push_str(" (peak)");
-    Some(spec)
+    let title = text!("title-at-peak", title = &plain.title);
+    Some(FigureSpec { id: ids::peak(&plain.id), title, y: peak_metric(), ..plain.clone() })
 }
 
 /// True if every valid trial that has a throughput has a peak too. A figure of peaks would leave the

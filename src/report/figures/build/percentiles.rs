@@ -5,9 +5,13 @@ use super::grid::Grid;
 use super::panel::Content;
 use super::points::measured_row;
 use crate::figures::{Axis, AxisValue, Panel, Plot, Points, Row, XKind};
+use crate::names::axis_label;
 use crate::points::Point;
 use distkv_experiment::figure::{FigureSpec, PERCENTILE};
+use distkv_experiment::language::decimal;
 use distkv_experiment::metric::Metric;
+use distkv_experiment::quantity::Unit;
+use distkv_experiment::text;
 use std::num::NonZeroU64;
 
 const PERCENTILES: [f64; 17] = [
@@ -46,11 +50,13 @@ pub fn trim(panel: &mut Panel, plotted: &[&Point<'_>], samples_beyond: NonZeroU6
 
 /// The axis of all percentiles that the trials of `grid` support.
 pub fn axis(operation: &str, grid: &Grid<'_>) -> Axis {
-    let values = supported(operation, grid.points(), None)
-        .into_iter()
-        .map(|percent| AxisValue { value: percent.into(), text: format!("{percent} %") })
-        .collect();
-    Axis { key: PERCENTILE.to_owned(), label: "percentile (%)".to_owned(), values }
+    let axis_value = |percent: f64| AxisValue {
+        value: percent.into(),
+        text: text!("amount", number = decimal(percent), unit = Unit::Percent.symbol()),
+        tick: decimal(percent),
+    };
+    let values = supported(operation, grid.points(), None).into_iter().map(axis_value).collect();
+    Axis { key: PERCENTILE.to_owned(), label: axis_label(PERCENTILE), values }
 }
 
 /// The latencies of `operation` along `axis`. Each is an estimate over trials, like any other point.

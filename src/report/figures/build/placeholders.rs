@@ -1,10 +1,14 @@
 //! Fills the placeholders in the texts of a figure's block from the parameters of its trials.
 
-use crate::names::parameter_text;
+use crate::format::alternatives;
+use crate::names::{bandwidth_text, parameter_text, value_size_text};
 use crate::points::Point;
+use distkv_experiment::language::decimal;
+use distkv_experiment::quantity::Unit;
+use distkv_experiment::text;
 
 /// Replaces each `{name}` in `template` by its values among `points`. The name is a parameter,
-/// `tolerated` or `rtt`; any other stays as it is.
+/// `bandwidth`, `tolerated` or `rtt`; any other stays as it is.
 pub fn fill(template: &str, points: &[&Point<'_>]) -> String {
     let mut pieces = template.split('{');
     let mut text = pieces.next().unwrap_or_default().to_owned();
@@ -23,6 +27,8 @@ fn values(name: &str, points: &[&Point<'_>]) -> Option<String> {
     let mut texts: Vec<String> = Vec::new();
     for point in points {
         let text = match name {
+            "bandwidth" => bandwidth_text(point.first_trial()),
+            "value_bytes" => value_size_text(point.first_trial()),
             "tolerated" => point.parameters().tolerated()?.to_string(),
             _ => parameter_text(name, point.first_trial().figure_values().get(name)?),
         };
@@ -32,7 +38,7 @@ fn values(name: &str, points: &[&Point<'_>]) -> Option<String> {
     }
     // Of two numbers with the same unit, the shorter is the smaller.
     texts.sort_by(|left, right| (left.len(), left).cmp(&(right.len(), right)));
-    (!texts.is_empty()).then(|| texts.join(" or "))
+    (!texts.is_empty()).then(|| alternatives(&texts))
 }
 
 /// The range of the round-trip times between nodes, such as `20 ms` or `28 to 71 ms`.
@@ -42,5 +48,10 @@ fn round_trip_times(points: &[&Point<'_>]) -> Option<String> {
         times.map(|ms| if ms < 10.0 { (ms * 100.0).round() / 100.0 } else { ms.round() }).collect();
     let least = times.iter().copied().reduce(f64::min)?;
     let greatest = times.iter().copied().reduce(f64::max)?;
-    Some(if least < greatest { format!("{least} to {greatest} ms") } else { format!("{least} ms") })
+    let number = if least < greatest {
+        text!("range", low = decimal(least), high = decimal(greatest))
+    } else {
+        decimal(least)
+    };
+    Some(text!("amount", number = number, unit = Unit::Milliseconds.symbol()))
 }

@@ -4,7 +4,7 @@ use super::baselines::Baselines;
 use super::grid::{Cell, Grid, Group};
 use super::panel::Content;
 use crate::comparisons::Ratio;
-use crate::figures::bounds::{self, Bound, TrialsAt};
+use crate::figures::bounds::{self, Bound, Case};
 use crate::figures::{Line, Panel, Place, Plot, Points, Row, XKind, exactly};
 use crate::points::Point;
 use crate::trials::{Note, peak_metric};
@@ -12,7 +12,6 @@ use distkv_experiment::Parameters;
 use distkv_experiment::figure::{FigureKind, FigureSpec};
 use distkv_experiment::metric::{Metric, Statistic};
 use distkv_experiment::stats::Estimate;
-use std::collections::BTreeMap;
 
 pub fn build(spec: &FigureSpec, grid: &Grid<'_>, baselines: &Baselines<'_, '_>) -> Content {
     let as_bars = spec.kind == FigureKind::Bars;
@@ -122,30 +121,19 @@ fn bounds(
     xs: &[f64],
 ) -> Vec<Bound> {
     let Some(kind) = spec.bound else { return Vec::new() };
-    let empty_column = |position: usize| TrialsAt { position, x: xs[position], trials: Vec::new() };
-    let mut found = if !spec.adjusted.ratio {
-        let mut columns: Vec<TrialsAt<'_>> = (0..xs.len()).map(empty_column).collect();
-        for column in &mut columns {
-            let points = grid.points_at(column.position);
-            column.trials = points.flat_map(|point| point.trials.iter().copied()).collect();
+    let mut cases = Vec::new();
+    for (position, &x) in xs.iter().enumerate() {
+        for (series, group) in grid.groups.iter().enumerate() {
+            let Some(point) = group.point_at(position) else { continue };
+            let baseline = match baselines.baseline_of(series, Cell::at(position)) {
+                _ if !spec.adjusted.ratio => None,
+                Some(baseline) => Some(baseline.first_trial()),
+                None => continue,
+            };
+            cases.extend(point.trials.iter().map(|trial| Case { position, x, trial, baseline }));
         }
-        bounds::bounds(kind, &spec.y, &columns)
-    } else if baselines.unpaired.is_empty() {
-        // A point's baseline may be at another position.
-        let mut columns = BTreeMap::new();
-        for pair in &baselines.pairs {
-            let position = pair.subject.cell.x;
-            let column = columns.entry(position).or_insert_with(|| empty_column(position));
-            column
-                .trials
-                .extend(pair.subject.point.trials.iter().chain(&pair.baseline.point.trials));
-        }
-        let columns: Vec<TrialsAt<'_>> = columns.into_values().collect();
-        bounds::speedups(kind, &spec.y, &columns)
-    } else {
-        // The calculated speedup would be taken against the wrong baseline, too.
-        Vec::new()
-    };
+    }
+    let mut found = bounds::bounds(kind, &spec.y, &cases);
     for bound in &mut found {
         bound.rename(&spec.adjusted);
     }

@@ -10,6 +10,7 @@ use distkv_experiment::figure::FigureSpec;
 use distkv_experiment::metric::Metric;
 use distkv_experiment::quantity::Unit;
 use distkv_experiment::stats::Estimate;
+use distkv_experiment::text;
 
 pub fn build(
     spec: &FigureSpec,
@@ -32,16 +33,16 @@ pub fn build(
     let unit = parts.first().map_or(Unit::Count, Metric::unit_kind);
     let is_latency = matches!(unit, Unit::Microseconds | Unit::Milliseconds);
     let (name, written_quantity) =
-        if is_latency { ("latency", "time of an operation") } else { ("total", "sum") };
+        if is_latency { ("stack-latency", "time of an operation") } else { ("stack-total", "sum") };
     let style = &spec.adjusted;
-    let name = style.shown(name);
+    let name = style.shown(&text!(name));
     let part_name = |part: &Metric| match style.names.get(&part.written_words()) {
         Some(name) => name.clone(),
         None => style.shown(&part.what()),
     };
     let plot = Plot::Stacked(StackedBars {
         quantity: Quantity { name: name.clone(), unit },
-        heading: format!("{name} ({unit})"),
+        heading: text!("label-with-unit", label = name, unit = unit.symbol()),
         parts: parts.iter().map(part_name).collect(),
         written_quantity: written_quantity.to_owned(),
         written_parts: parts.iter().map(|part| style.shown(&part.written_words())).collect(),

@@ -6,6 +6,7 @@ use crate::figures::{Figure, Panel};
 use crate::points::PointTable;
 use crate::trials::Trial;
 use distkv_experiment::Experiment;
+use distkv_experiment::language::Catalogue;
 use distkv_experiment::quantity::STAGES;
 use distkv_experiment::sample::sample;
 
@@ -150,14 +151,77 @@ fn notes_on_x_follow_from_the_trials_of_each_category() {
     assert_eq!(figure.first_panel().x_tick(2), "4+3\n7 nodes\nf = 3, 20 ms");
 }
 
+const ROUTES: &str = "cases = [{ policy = 'replicate' }, {}, { write_to = 'any' }]";
+const BY_ROUTE: &str = "x = 'nodes'\ny = 'throughput'\nseries = ['policy', 'write_to']";
+
 #[test]
-fn names_replace_a_part_of_all_series() {
-    let cases = "cases = [{ policy = 'replicate' }, {}, { write_to = 'any' }]";
-    let block = "x = 'nodes'\ny = 'throughput'\nseries = ['policy', 'write_to']\n\
-        names = { ', leader writes' = '', ', any-node writes' = ' anywhere' }";
-    let figure = Run::new(cases, block).figure();
-    assert_eq!(figure.legend(), ["Replication (5x)", "EC 3+2", "EC 3+2 anywhere"]);
-    assert_eq!(figure.baseline_name(), "Replication (5x)");
+fn only_any_node_writes_are_named_unless_names_replace_that_part() {
+    for (names, any_node) in [
+        ("", "EC 3+2 with any-node writes"),
+        ("', leader writes' = '', ', any-node writes' = ' anywhere'", "EC 3+2 anywhere"),
+        ("', any-node writes' = ' anywhere', 'EC 3+2 anywhere' = 'ours'", "ours"),
+        ("'EC 3+2, any-node writes' = 'ours'", "ours"),
+    ] {
+        let figure = Run::new(ROUTES, &format!("{BY_ROUTE}\nnames = {{ {names} }}")).figure();
+        assert_eq!(figure.legend(), ["Replication (5x)", "EC 3+2", any_node]);
+        assert_eq!(figure.baseline_name(), "Replication (5x)");
+    }
+}
+
+#[test]
+fn english_names_keep_their_meaning_under_a_translation() {
+    let source = "system-replicate = Replikasi\nsystem-craft = Kode { $code }\n\
+        parameter-nodes = simpul\nvalue-write-to = lewat { $raw }";
+    let _scope = Catalogue::parse("text.ftl", source, &|_| ()).unwrap().enter();
+    let block = format!(
+        "{BY_ROUTE}\norder = ['EC 3+2 with any-node writes']\n\
+         names = {{ 'Replication (5x)' = 'dasar', ', any-node writes' = '*', nodes = 'N' }}"
+    );
+    let run = Run::new(ROUTES, &block);
+    let figure = run.figure();
+    assert_eq!(figure.legend(), ["Kode 3+2*", "dasar", "Kode 3+2"]);
+    assert_eq!(figure.x_axis().label, "N");
+    let problems = find_problems(&run.experiments, &PointTable::new(&run.trials));
+    assert!(problems.is_empty(), "{problems:?}");
+}
+
+#[test]
+fn policies_on_x_are_named_with_their_code() {
+    let parameters = format!("{POLICIES}\nfixed.code = '4+3'");
+    let figure = Run::new(&parameters, "kind = 'bars'\nx = 'policy'\ny = 'throughput'").figure();
+    let ticks = [0, 1].map(|position| figure.first_panel().x_tick(position));
+    assert_eq!(ticks, ["Replication (7x)", "EC 4+3"]);
+}
+
+#[test]
+fn the_title_of_a_panel_names_the_bandwidth_of_its_trials() {
+    let panel = |rate: u32| {
+        format!(
+            "[[figures.panels]]\nname = '{{value_bytes}}, {{bandwidth}}'\ncolumn = 'at-{rate}'\n\
+             y = 'throughput'\nonly = {{ rate_mbit = {rate} }}\n"
+        )
+    };
+    let block = format!("x = 'policy'\ny = 'throughput'\n{}", [50, 10, 0].map(panel).concat());
+    let figure = Run::new(&format!("{POLICIES}\naxes.rate_mbit = [0, 50]"), &block).figure();
+    let titles: Vec<&str> = figure.panels.iter().map(Panel::name).collect();
+    assert_eq!(titles, ["4 KiB, 50 Mbit/s per node", "4 KiB, unlimited bandwidth"]);
+}
+
+#[test]
+fn a_calculated_speedup_has_the_baseline_of_the_measured_one() {
+    let parameters = "axes.policy = ['replicate', 'chain', 'craft']\n\
+        fixed = { rate_mbit = 50, value_bytes = 65536 }";
+    let block = "x = 'nodes'\ny = 'throughput'\nseries = ['policy']\nratio = true\nbound = 'link'";
+    let mut run = Run::new(parameters, block);
+    // The busiest link carries 4, 1 and 4/3 bytes per byte written.
+    for (baseline, expected) in [("replicate", [3.0, 4.0]), ("chain", [0.75, 0.25])] {
+        run.experiments[0].baseline = Some(baseline.to_owned());
+        let figure = run.figure();
+        let bounds = &figure.first_panel().points().unwrap().bounds;
+        let found: Vec<f64> =
+            bounds.iter().map(|bound| (100.0 * bound.points[0].y).round() / 100.0).collect();
+        assert_eq!(found, expected, "{bounds:?}");
+    }
 }
 
 #[test]
@@ -173,7 +237,7 @@ fn each_map_has_that_of_the_thesis_beside_it() {
     let figure = run.figure();
     let panels: Vec<_> =
         figure.panels.iter().map(|panel| (panel.name(), panel.is_published())).collect();
-    assert_eq!(panels, [("writes, this run", false), ("writes, the thesis", true)]);
+    assert_eq!(panels, [("writes, this work", false), ("writes, Wibisono (2025)", true)]);
     let percents: Vec<f64> = run.estimates().iter().map(|ratio| (100.0 * ratio).round()).collect();
     assert_eq!(percents, [50.0; 2]);
 }

@@ -3,12 +3,13 @@
 
 use super::problem::{Problem, Selection, missing_ratios, no_ratio};
 use crate::figures::build::axes::{measured_values, position, values_in_file};
-use crate::figures::build::{metric_panels, peak, plots_ratios, select};
-use crate::figures::{Figure, Panel, Plot, build_one, wording};
-use crate::names::{event_name, is_name_part, value_spellings};
+use crate::figures::build::{default_texts, metric_panels, plots_ratios, select};
+use crate::figures::{Figure, build_one, replaceable};
+use crate::names::{is_name_part, refers_to};
 use crate::points::{Point, PointTable};
 use distkv_experiment::Experiment;
-use distkv_experiment::figure::{Adjusted, FigureKind, FigureSpec};
+use distkv_experiment::figure::{FigureKind, FigureSpec};
+use distkv_experiment::language::in_english;
 use distkv_experiment::metric::Metric;
 use std::collections::BTreeSet;
 
@@ -30,9 +31,10 @@ pub fn find_problems(experiments: &[Experiment], table: &PointTable<'_>) -> Vec<
             continue;
         }
         for spec in &experiment.figures {
+            let texts = || default_texts(experiment, spec, &points);
             let of_figure = match metric_panels::parts(spec, &points).first() {
-                Some(part) => problems(experiment, &part.spec, &part.points),
-                None => problems(experiment, spec, &points),
+                Some(part) => problems(experiment, &part.spec, &part.points, &texts),
+                None => problems(experiment, spec, &points, &texts),
             };
             for problem in of_figure {
                 let experiment = experiment.id.clone();
@@ -61,8 +63,13 @@ pub fn messages<'a>(problems: impl IntoIterator<Item = &'a FigureProblem>) -> Ve
     messages
 }
 
-/// The problems of the figure `spec`.
-fn problems(experiment: &Experiment, spec: &FigureSpec, points: &[&Point<'_>]) -> Vec<Problem> {
+/// The problems of the figure `spec`. `texts` returns those that its `names` can replace.
+fn problems(
+    experiment: &Experiment,
+    spec: &FigureSpec,
+    points: &[&Point<'_>],
+    texts: &dyn Fn() -> Vec<String>,
+) -> Vec<Problem> {
     let Selection { mut problems, is_narrower_than_file } =
         Selection::check(experiment, spec, points);
     let built = build_one(experiment, spec, points);
@@ -75,8 +82,11 @@ fn problems(experiment: &Experiment, spec: &FigureSpec, points: &[&Point<'_>]) -
         Err(_) => {}
     }
     // A narrower run lacks series that the figure may name.
-    if !is_narrower_than_file && !lacks_series(experiment, spec, points) {
-        problems.extend(unknown_names(experiment, spec, points, built.ok().flatten().as_ref()));
+    if let Ok(Some(drawn)) = &built
+        && !is_narrower_than_file
+        && !lacks_series(experiment, spec, points)
+    {
+        problems.extend(unknown_names(experiment, drawn, texts));
     }
     problems
 }
@@ -131,83 +141,36 @@ fn lacks_series(experiment: &Experiment, spec: &FigureSpec, points: &[&Point<'_>
     })
 }
 
-/// The entries of `names` and `order` that name no series. `drawn` is the figure of `spec`.
+/// The entries of `names` and `order` that name nothing in the `drawn` figure.
 fn unknown_names(
     experiment: &Experiment,
-    spec: &FigureSpec,
-    points: &[&Point<'_>],
-    drawn: Option<&Figure>,
+    drawn: &Figure,
+    default_texts: &dyn Fn() -> Vec<String>,
 ) -> Vec<Problem> {
-    let Adjusted { names, order, facet, .. } = &spec.adjusted;
-    if names.is_empty() && order.is_empty() {
+    let series = drawn.series();
+    let is_value = |name: &&String| {
+        series.iter().any(|series| series.parameters.iter().any(|(_, value)| value == *name))
+    };
+    let renamed = drawn.style.names.keys().filter(|key| !is_name_part(key));
+    let ordered = drawn.style.order.iter().filter(|name| !is_value(name));
+    let mut unknown: Vec<(&str, &String)> =
+        renamed.map(|name| ("names", name)).chain(ordered.map(|name| ("order", name))).collect();
+    unknown.retain(|(_, name)| {
+        experiment.baseline.as_ref() != Some(name)
+            && !series.iter().any(|series| series.is_named(name))
+    });
+    if unknown.is_empty() {
         return Vec::new();
     }
-    let adjusted = Adjusted { facet: facet.clone(), ..Adjusted::default() };
-    let unadjusted = FigureSpec { adjusted, ..spec.clone() };
-    let Ok(Some(figure)) = build_one(experiment, &unadjusted, points) else { return Vec::new() };
-    let series = series_names(&figure);
-    let mut others: BTreeSet<String> = experiment.baseline.iter().cloned().collect();
-    others.extend(figure.series().iter().map(|series| series.name.clone()));
-    others.extend(labels(&figure, spec));
     // The legend of a map contains the names that its series were given.
-    others.extend(drawn.into_iter().flat_map(wording::replaceable_texts));
-    // The figure of the peak has labels of its own.
-    if let Some(peak_spec) = peak::spec(&unadjusted)
-        && let Ok(Some(peak)) = build_one(experiment, &peak_spec, points)
-    {
-        others.extend(labels(&peak, spec));
-    }
-    let renamed = names.keys().filter(|key| !is_name_part(key)).map(|name| ("names", name));
-    let is_value = |name: &&String| {
-        points.iter().any(|point| spec.series.iter().any(|key| point.value(key) == *name))
+    let texts = [default_texts(), in_english(default_texts), replaceable::texts(drawn)].concat();
+    unknown.retain(|(_, name)| !texts.iter().any(|text| refers_to(name, text)));
+    let known: BTreeSet<String> =
+        series.iter().flat_map(|series| [series.legend.clone(), series.written_name()]).collect();
+    let problem = |(option, name): (&'static str, &String)| Problem::UnknownSeries {
+        option,
+        name: name.clone(),
+        known: known.iter().cloned().collect(),
     };
-    let ordered = order.iter().filter(|name| !is_value(name)).map(|name| ("order", name));
-    let mut problems = Vec::new();
-    for (option, name) in renamed.chain(ordered) {
-        if !series.contains(name) && !others.contains(name) {
-            let known = series.iter().cloned().collect();
-            problems.push(Problem::UnknownSeries { option, name: name.clone(), known });
-        }
-    }
-    problems
-}
-
-/// The entries of the legend, and the series by their parameters.
-fn series_names(figure: &Figure) -> BTreeSet<String> {
-    let mut names: BTreeSet<String> = figure.legend().into_iter().map(str::to_owned).collect();
-    for points in figure.panels.iter().filter_map(Panel::points) {
-        names.extend(points.bounds.iter().map(|bound| bound.name.clone()));
-    }
-    for series in figure.series() {
-        names.extend([series.legend.clone(), series.written_name()]);
-    }
-    names
-}
-
-/// All other texts that `names` can replace in the figure of `spec`, in each of their spellings.
-fn labels(figure: &Figure, spec: &FigureSpec) -> Vec<String> {
-    let mut labels = vec![figure.title.clone()];
-    labels.extend(wording::replaceable_texts(figure));
-    for panel in &figure.panels {
-        let what = panel.y_quantity().name;
-        labels.push(format!("{what} relative to {}", panel.baseline_name()));
-        labels.extend([what, panel.baseline_name().to_owned()]);
-        for axis in std::iter::once(&panel.x_axis).chain(&panel.y_axis) {
-            labels.push(axis.label.clone());
-            for position in &axis.values {
-                labels.extend(value_spellings(&position.value, &position.text));
-            }
-        }
-        if let (Some(_), Some(label)) = (&spec.adjusted.facet, &panel.label) {
-            labels.extend(value_spellings(&label.value, &label.name));
-        }
-        if let Plot::Timelines(timelines) = &panel.plot {
-            let events = timelines.events.iter().flatten();
-            labels.extend(events.map(|event| event_name(&event.name)));
-        }
-        if let Plot::Stacked(bars) = &panel.plot {
-            labels.extend(bars.written_parts.clone());
-        }
-    }
-    labels
+    unknown.into_iter().map(problem).collect()
 }

@@ -7,16 +7,22 @@ use distkv_experiment::quantity::PUT;
 
 /// The paper's ratios are over the first system.
 pub const SYSTEMS: [PublishedSystem; 3] = [
-    PublishedSystem { name: "EC 3+2", parameters: &[("policy", "craft"), ("code", "3+2")] },
-    PublishedSystem { name: "EC 2+3", parameters: &[("policy", "craft"), ("code", "2+3")] },
     PublishedSystem {
-        name: "FlexRaft 3+2",
+        system: ["craft", "3+2"],
+        parameters: &[("policy", "craft"), ("code", "3+2")],
+    },
+    PublishedSystem {
+        system: ["craft", "2+3"],
+        parameters: &[("policy", "craft"), ("code", "2+3")],
+    },
+    PublishedSystem {
+        system: ["flexraft", "3+2"],
         parameters: &[("policy", "flexraft"), ("code", "3+2")],
     },
 ];
 /// With a node down, the first system of the paper sends full copies to all followers.
 const COPYING: PublishedSystem =
-    PublishedSystem { name: SYSTEMS[0].name, parameters: &[("policy", "replicate")] };
+    PublishedSystem { system: SYSTEMS[0].system, parameters: &[("policy", "replicate")] };
 const SIZES_KIB: [u32; 5] = [4, 64, 256, 1024, 2048];
 /// The mean milliseconds of a write, by failed nodes, system and size.
 const LATENCIES_MS: [[[f64; SIZES_KIB.len()]; SYSTEMS.len()]; 2] = [

@@ -1,6 +1,6 @@
 //! Puts the published latencies of the thesis beside those of the experiment `thesis`.
 
-use super::{Publication, PublishedSystem, add_panel, point_beside};
+use super::{Publication, PublishedSystem, add_panel, point_beside, source_labels};
 use crate::figures::{Figure, Origin, Panel, Plot, Row, exactly};
 use crate::statistics::latency_model::{Conditions, Sample};
 use distkv_experiment::metric::{Metric, Statistic};
@@ -8,10 +8,9 @@ use distkv_experiment::quantity::PUT;
 use std::sync::LazyLock;
 
 pub const CODED: PublishedSystem =
-    PublishedSystem { name: "EC 2+3", parameters: &[("policy", "craft")] };
+    PublishedSystem { system: ["craft", "2+3"], parameters: &[("policy", "craft")] };
 pub const REPLICATED: PublishedSystem =
-    PublishedSystem { name: "Replication (5x)", parameters: &[("policy", "replicate")] };
-pub const PANEL_NAMES: [&str; 2] = ["this run", "the thesis"];
+    PublishedSystem { system: ["replicate", "1+4"], parameters: &[("policy", "replicate")] };
 /// From this size upwards, a value counts as large.
 pub const LARGE_BYTES: f64 = 200e3;
 
@@ -102,9 +101,10 @@ pub fn add_to(figure: &mut Figure) {
 /// One of several panels, followed by the surface of the thesis if that has its cells.
 fn with_twin(mut ours: Panel) -> Vec<Panel> {
     let Some(mut published) = published_surface(&ours) else { return vec![ours] };
-    for (panel, source) in [&mut ours, &mut published].into_iter().zip(PANEL_NAMES) {
+    let sources = source_labels(&ours.style);
+    for (panel, source) in [&mut ours, &mut published].into_iter().zip(sources) {
         if let Some(label) = &mut panel.label {
-            label.name = format!("{}, {}", label.name, panel.style.shown(source));
+            label.name = format!("{}, {}", label.name, source.name);
         }
     }
     if let Some(label) = &mut published.label {

@@ -6,7 +6,7 @@ use crate::figures::break_even::{BreakEven, MeasuredPoint};
 use crate::figures::{
     Axis, AxisValue, Coordinate, Figure, Origin, Panel, Place, Plot, Row, Surface, exactly,
 };
-use crate::names::{number_value, parameter_text};
+use crate::names::number_value;
 use crate::statistics::latency_model::Sample;
 use crate::trials::Trial;
 
@@ -74,10 +74,7 @@ fn published_panel(ours: &Panel, samples: &[Sample]) -> Panel {
 }
 
 fn with_values(axis: &Axis, numbers: &[f64]) -> Axis {
-    let axis_value = |number: &f64| {
-        let value = number_value(*number);
-        AxisValue { text: parameter_text(&axis.key, &value), value }
-    };
+    let axis_value = |number: &f64| AxisValue::new(&axis.key, number_value(*number));
     Axis { values: numbers.iter().map(axis_value).collect(), ..axis.clone() }
 }
 

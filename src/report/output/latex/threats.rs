@@ -234,7 +234,7 @@ impl Threats<'_> {
                      in {figures}."
                 ));
             } else if is_lasting_distortion(note) {
-                let term = prose(note.term());
+                let term = prose(&note.term());
                 sentences.push(format!("A caveat applies to trials in {figures}: {term}."));
             }
         }

@@ -6,6 +6,7 @@ use super::sheet::{LegendEntry, Sample, Sheet, SheetSize, Subplot};
 use super::{PlotError, Theme, kinds};
 use crate::figures::{Figure, Panel, break_even, footnote, wording};
 use crate::text::caption;
+use distkv_experiment::text;
 
 /// From this number of lines on, a panel is drawn higher.
 const CROWDED_LINES: usize = 4;
@@ -53,7 +54,7 @@ fn legend(figure: &Figure, subplots: &[Subplot<'_>]) -> Vec<LegendEntry> {
     legend.sort_by_key(|entry| matches!(entry.sample, Sample::Bound(_)));
     let shows_one = subplots.iter().any(|subplot| subplot.y.contains(1.0));
     if figure.style.ratio && shows_one && !figure.has_several_baselines() {
-        let label = figure.baseline_name().to_owned();
+        let label = figure.baseline_name();
         legend.push(LegendEntry { sample: Sample::Contour, label });
     }
     if let Some(events) = footnote::events(figure) {
@@ -64,16 +65,11 @@ fn legend(figure: &Figure, subplots: &[Subplot<'_>]) -> Vec<LegendEntry> {
 
 /// Gives one of several panels its title, and removes from its axes what that title states.
 fn label_subplot(subplot: &mut Subplot<'_>, figure: &Figure, panel: &Panel, letter: char) {
-    let mut title = format!("({letter}) {}", panel.name());
+    let title = wording::panel_title(figure, panel);
+    subplot.title = Some(text!("panel-title", letter = letter.to_string(), title = title));
     if figure.style.ratio && figure.has_several_baselines() {
-        title.push_str(&format!(
-            ", {} {}",
-            figure.style.shown(wording::RELATIVE_TO),
-            panel.baseline_name()
-        ));
         subplot.y.label = figure.y_quantity().name;
     }
-    subplot.title = Some(title);
     if figure.has_metrics_in_titles() {
         subplot.y.label.clear();
         // The only category, which all bars of the panel share, is part of the setup.

@@ -6,9 +6,9 @@ use super::style::SeriesStyle;
 use super::system::System;
 use super::{Theme, kinds};
 use crate::figures::{Figure, Line, Panel, Row};
-use distkv_experiment::Parameter;
 use distkv_experiment::figure::PERCENTILE;
 use distkv_experiment::quantity::Unit;
+use distkv_experiment::{Parameter, text};
 
 pub(super) struct PanelContext<'a> {
     pub figure: &'a Figure,
@@ -74,9 +74,9 @@ impl<'a> PanelContext<'a> {
         self.figure.panels.len() == 1
     }
 
-    /// A fixed text, or what the figure's block replaces it with.
-    pub fn text(&self, fixed: &str) -> String {
-        self.figure.style.shown(fixed)
+    /// The text of an `entry` of the catalogue, or what the figure's block replaces it with.
+    pub fn fixed_text(&self, entry: &str) -> String {
+        self.figure.style.shown(&text!(entry))
     }
 
     /// The style of a point of the line with this index.
@@ -164,16 +164,21 @@ impl<'a> PanelContext<'a> {
     /// The label of an x axis that shows the panel's parameter.
     pub fn parameter_label(&self) -> String {
         let axis = &self.panel.x_axis;
-        let unit =
-            if axis.key == PERCENTILE { Some("%") } else { Parameter::named(&axis.key).unit };
+        let unit = if axis.key == PERCENTILE {
+            Some(Unit::Percent.symbol())
+        } else {
+            Parameter::named(&axis.key).unit_text()
+        };
         self.x_label(&axis.label, unit)
     }
 
     /// The label of x that the figure's block gives, with `unit` unless it has brackets of its own.
     /// Otherwise `default`.
-    pub fn x_label(&self, default: &str, unit: Option<&str>) -> String {
+    pub fn x_label(&self, default: &str, unit: Option<String>) -> String {
         match (&self.panel.style.x.label, unit) {
-            (Some(given), Some(unit)) if !given.contains('(') => format!("{given} ({unit})"),
+            (Some(given), Some(unit)) if !given.contains('(') => {
+                text!("label-with-unit", label = given, unit = unit)
+            }
             (Some(given), _) => given.clone(),
             (None, _) => default.to_owned(),
         }

@@ -2,7 +2,7 @@
 
 use super::canvas::{Canvas, Dash, Position, Rect};
 use super::style::{Half, Marker, Pattern, SeriesStyle};
-use plotters::style::{BLACK, Color as _, RGBColor, WHITE};
+use plotters::style::{BLACK, Color as _, RGBAColor, RGBColor, WHITE};
 
 /// The fill of a marker or a bar.
 #[derive(Clone, Copy, Debug, PartialEq, Eq)]
@@ -171,10 +171,12 @@ pub(super) fn draw_bar(canvas: &mut Canvas, bar: Rect, style: SeriesStyle, fill:
     canvas.rectangle(bar, edge);
 }
 
-/// Draws thin diagonals over an area, which leave a text on it legible.
-pub(super) fn hatch_area(canvas: &mut Canvas, area: Rect, colour: RGBColor) {
+/// Draws thin diagonals over an area of this `shade`, which leave a text on it legible.
+pub(super) fn hatch_area(canvas: &mut Canvas, area: Rect, shade: RGBAColor) {
+    let RGBAColor(red, green, blue, opacity) = shade;
+    let stronger = RGBAColor(red, green, blue, opacity + 0.45 * (1.0 - opacity));
     for line in hatching(Pattern::Rising, area) {
-        canvas.polyline(&line, colour.mix(0.45).stroke_width(5));
+        canvas.polyline(&line, stronger.stroke_width(5));
     }
 }
 

@@ -39,9 +39,7 @@ impl Theme {
 
     fn canvas_for_files(&self, figure: &Figure, is_bare: bool) -> Result<Canvas, PlotError> {
         let mut canvas = compose::draw(figure, self, is_bare)?;
-        if self.is_greyscale {
-            canvas.convert_to_greyscale();
-        }
+        canvas.convert_for_print(self.is_greyscale);
         Ok(canvas)
     }
 
@@ -81,5 +79,28 @@ impl fmt::Display for MissingGlyphs {
             formatter,
             "{ids}: the font lacks '{characters}', so boxes are drawn; use other letters"
         )
+    }
+}
+
+#[cfg(test)]
+mod tests {
+    use super::*;
+    use crate::figures::samples::{add_third_repeat, experiment, figure, results};
+
+    #[test]
+    fn files_are_opaque_and_suit_an_old_pdf() {
+        let mut results = results(&[(1024, 10.0), (1024, 100.0), (4096, 10.0), (4096, 100.0)]);
+        add_third_repeat(&mut results);
+        for block in [
+            "kind = 'surface'\nx = 'value_bytes'\ny_axis = 'rate_mbit'\ny = 'throughput'",
+            "kind = 'break_even'\ny = 'put_mean'",
+            "kind = 'timeline'\ny = 'throughput'\nonly = { value_bytes = 1024, rate_mbit = 10 }",
+        ] {
+            let figure = figure(&experiment(block), &results);
+            let Drawing { svg, pdf, .. } = Theme::default().draw(&figure, true).unwrap();
+            let pdf = String::from_utf8_lossy(&pdf);
+            assert!(pdf.starts_with("%PDF-1.4") && !pdf.contains("/Transparency"), "{block}");
+            assert!(!svg.contains("opacity"), "{block}");
+        }
     }
 }

@@ -9,11 +9,14 @@ use crate::figures::break_even::{BreakEven, BreakEvenPanel, MeasuredPoint};
 use crate::figures::{Axis, Figure, Panel, Place, Plot, Row, Series, Source, XKind};
 use crate::format::table::{Column, Field, Table};
 use crate::format::trials_text;
-use crate::names::{column_name, event_name, legend_name, metric_column, metric_label};
+use crate::names::{
+    column_name, condition_text, event_name, legend_name, metric_column, metric_label,
+};
 use crate::trials::Note;
+use distkv_experiment::language::in_english;
 use distkv_experiment::metric::Metric;
 use distkv_experiment::stats::{Estimate, RANGE_BELOW};
-use distkv_experiment::{Parameter, terms};
+use distkv_experiment::{Parameter, text};
 use serde_json::Value;
 
 /// If the figure has several panels, the first column names the panel.
@@ -55,7 +58,7 @@ pub fn data_table(figure: &Figure) -> Table {
         let is_surface = matches!(first.plot, Plot::Surface(_));
         let name = if is_surface { ratio_column(first) } else { metric_column(figure.metric()) };
         for column in table.columns.iter_mut().filter(|column| column.name == name) {
-            *column = Column::new("value", "value");
+            *column = Column::new("value", &text!("data-value"));
         }
     }
     table
@@ -64,7 +67,7 @@ pub fn data_table(figure: &Figure) -> Table {
 fn columns(panel: &Panel) -> Vec<Column> {
     let x = axis_column(&panel.x_axis);
     let source = Column::for_programs("source");
-    let mut columns = series_columns(panel, "series");
+    let mut columns = series_columns(panel, &text!("data-series"));
     match &panel.plot {
         Plot::Points(points) => {
             columns.push(x);
@@ -75,36 +78,37 @@ fn columns(panel: &Panel) -> Vec<Column> {
                 if panel.style.ratio { ratio_column(panel) } else { metric_column(&panel.metric) };
             columns
                 .extend(estimate_columns(panel, Column::new(&name, &panel.y_quantity().label())));
-            columns.extend([source, Column::new("notes", "notes")]);
+            columns.extend([source, Column::new("notes", &text!("data-notes"))]);
             return columns;
         }
         Plot::Stacked(bars) => {
             let name = column_name(&bars.written_quantity, bars.quantity.unit);
-            columns = series_columns(panel, "bar");
-            columns.extend([x, Column::new("part", "part")]);
+            columns = series_columns(panel, &text!("data-bar"));
+            columns.extend([x, Column::new("part", &text!("data-part"))]);
             columns.extend(estimate_columns(panel, Column::new(&name, &bars.heading)));
             columns.push(source);
         }
         Plot::Timelines(_) => {
-            columns.push(Column::new("from_seconds", "from (s)"));
-            columns.push(Column::new("to_seconds", "to (s)"));
+            columns.push(Column::new("from_seconds", &text!("data-from")));
+            columns.push(Column::new("to_seconds", &text!("data-to")));
             columns.extend(estimate_columns(panel, column_of(&panel.metric)));
-            columns.extend([source, Column::new("event", "event")]);
+            columns.extend([source, Column::new("event", &text!("data-event"))]);
         }
         Plot::Distributions => {
-            let share = Column::new("share_at_or_below", "share at or below");
+            let share = Column::new("share_at_or_below", &text!("data-share"));
             columns.extend([column_of(&panel.metric), share, source]);
         }
         Plot::Surface(surface) => {
             let series = &panel.series[surface.series].legend;
-            let heading = format!("{series} over {}", surface.baseline_name(&panel.series));
+            let heading =
+                text!("data-ratio", system = series, baseline = surface.baseline_name(panel));
             columns = ["series", "baseline"].map(Column::for_programs).into();
             columns.extend([x, axis_column(panel.surface_y_axis())]);
             columns.extend(estimate_columns(panel, Column::new(&ratio_column(panel), &heading)));
             columns.push(source);
             if surface.break_even.is_some() {
-                columns.push(Column::new("series_ms", "latency (ms)"));
-                columns.push(Column::new("baseline_ms", "baseline latency (ms)"));
+                columns.push(Column::new("series_ms", &text!("data-latency")));
+                columns.push(Column::new("baseline_ms", &text!("data-baseline-latency")));
                 columns.extend(
                     ["faster", "model_series_ms", "model_baseline_ms"].map(Column::for_programs),
                 );
@@ -134,7 +138,7 @@ fn fields(panel: &Panel, row: &Row) -> Vec<Field> {
             let part = if let Place::Part(part) = row.place {
                 Field::Named(bars.written_parts[part].as_str().into(), bars.parts[part].clone())
             } else {
-                Field::Named("sum".into(), "total".to_owned())
+                Field::Named("sum".into(), text!("stack-total"))
             };
             fields.extend([axis_field(&panel.x_axis, row.position), part]);
             fields.extend(estimate);
@@ -153,11 +157,16 @@ fn fields(panel: &Panel, row: &Row) -> Vec<Field> {
             fields.extend([Field::Number(row.y.value()), Field::Number(row.x), source]);
         }
         Plot::Surface(surface) => {
-            let baseline =
-                surface.baseline.map_or(panel.baseline_name(), |index| &panel.series[index].legend);
+            let baseline = match surface.baseline {
+                Some(index) => Some(panel.series[index].english_legend()),
+                None => panel.baseline.as_ref().map(|baseline| baseline.english_name.clone()),
+            };
             let is_simulated = surface.xs[row.position].is_simulated;
             let x = panel.x_value(row);
-            fields = vec![Field::plain(&series.legend), Field::plain(baseline)];
+            fields = vec![
+                Field::Text(series.english_legend()),
+                Field::Text(baseline.unwrap_or_default()),
+            ];
             fields.push(Field::Named(x.value.clone(), legend_name(&x.text, is_simulated)));
             fields.push(axis_field(panel.surface_y_axis(), row.y_position()));
             fields.extend(estimate);
@@ -172,7 +181,7 @@ fn bound_fields(panel: &Panel, bound: &Bound, point: &BoundPoint) -> Vec<Field> 
     fields.extend([axis_field(&panel.x_axis, point.position), Field::Number(point.y)]);
     fields.extend([Field::Empty, Field::Empty, Field::Empty, Field::Empty]);
     fields.push(Field::plain("theory"));
-    fields.push(Field::Named(bound.note().into(), "calculated".to_owned()));
+    fields.push(Field::Named(bound.note().into(), Note::CALCULATED.term()));
     fields
 }
 
@@ -192,21 +201,24 @@ fn latency_fields(plot: &BreakEven, point: &MeasuredPoint) -> Vec<Field> {
 }
 
 fn notes_of_row(series: &Series, row: &Row) -> Field {
-    let mut notes: Vec<&str> = row.notes.iter().map(|note| note.key()).collect();
+    let mut notes = row.notes.clone();
     if row.y.is_exact() {
-        notes.push(Note::DETERMINISTIC.key());
+        notes.push(Note::DETERMINISTIC);
     }
+    let mut keys: Vec<&str> = notes.iter().map(|note| note.key()).collect();
+    let mut terms: Vec<String> = notes.iter().map(|note| note.term()).collect();
     if series.is_simulated() {
-        notes.push("simulated");
+        keys.push(Source::Simulated.key());
+        terms.push(condition_text("target", &"sim".into()));
     }
-    let terms: Vec<&str> = notes.iter().map(|key| terms::note(key)).collect();
-    Field::Named(notes.join("; ").into(), terms.join("; "))
+    Field::Named(keys.join("; ").into(), terms.join("; "))
 }
 
 fn notes_of_panel(panel: &Panel) -> Field {
     let notes = panel.origin.notes.iter();
-    let notes: Vec<String> =
-        notes.map(|(note, count)| format!("{} in {}", note.key(), trials_text(*count))).collect();
+    let notes: Vec<String> = notes
+        .map(|(note, count)| format!("{} in {}", note.key(), in_english(|| trials_text(*count))))
+        .collect();
     Field::Text(notes.join("; "))
 }
 
@@ -254,17 +266,17 @@ fn ratio_column(panel: &Panel) -> String {
 fn estimate_columns(panel: &Panel, value: Column) -> [Column; 5] {
     let is_median = matches!(panel.plot, Plot::Timelines(_));
     let [low, high] = if is_median && panel.origin.has_some_ranges() {
-        ["95 % low or least", "95 % high or most"]
+        ["data-low-or-least", "data-high-or-most"]
     } else if is_median && panel.origin.has_only_ranges() {
-        ["least", "most"]
+        ["data-least", "data-most"]
     } else {
-        ["95 % low", "95 % high"]
+        ["data-low", "data-high"]
     };
     [
         value,
-        Column::new("low", low),
-        Column::new("high", high),
-        Column::new("trials", "trials"),
+        Column::new("low", &text!(low)),
+        Column::new("high", &text!(high)),
+        Column::new("trials", &text!("data-trials")),
         Column::for_programs("interval"),
     ]
 }

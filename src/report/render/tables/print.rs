@@ -2,15 +2,16 @@
 //! series. Each cell holds an estimate with its interval.
 
 use crate::figures::{
-    Figure, Panel, Place, Plot, Row, Split, StackedBars, Surface, XKind, footnote, wording,
+    AxisValue, Figure, Panel, Place, Plot, Row, Split, StackedBars, Surface, XKind, footnote,
+    wording,
 };
 use crate::format::table::{Field, PageLayout, Pivot};
-use crate::format::{LargerUnit, listed, number_text, ratio_number, with_unit};
+use crate::format::{LargerUnit, alternatives, listed, number_text, ratio_number, with_unit};
 use crate::names::{condition_text, legend_name, metric_label};
 use crate::text::break_even;
 use crate::trials::Note;
-use distkv_experiment::Parameter;
 use distkv_experiment::stats::Estimate;
+use distkv_experiment::{Parameter, text};
 use serde_json::Value;
 
 /// It marks a point that is drawn hollow.
@@ -56,13 +57,13 @@ pub fn dagger_note(figure: &Figure) -> Option<String> {
             point.has(*note) && (figure.is_load_curve() || point.flaws().contains(note))
         })
     };
-    let notes: Vec<Note> = Note::HOLLOW.into_iter().filter(is_marked).collect();
+    let notes: Vec<String> = Note::HOLLOW.into_iter().filter(is_marked).map(Note::term).collect();
     if notes.is_empty() {
         return None;
     }
     let given = footnote::hollow_clause(figure).and_then(|clause| figure.style.names.get(&clause));
     let text = given.filter(|text| !text.is_empty()).cloned();
-    Some(format!("{DAGGER} {}", text.unwrap_or_else(|| Note::join(&notes, " or "))))
+    Some(format!("{DAGGER} {}", text.unwrap_or_else(|| alternatives(&notes))))
 }
 
 /// The label of the x axis. The rows have their units, so a given label needs none.
@@ -77,11 +78,10 @@ fn y_heading(panel: &Panel) -> String {
 }
 
 fn row_label(panel: &Panel, position: usize) -> String {
-    let text = match panel.bare_code(position) {
-        Some(code) => panel.style.shown(&code),
-        None => panel.x_axis.values[position].text.clone(),
-    };
-    panel.with_x_notes(position, text, ", ")
+    let AxisValue { text, tick, .. } = &panel.x_axis.values[position];
+    // The tick of a code differs where its name would contradict the columns.
+    let text = if panel.x_axis.key == "code" { tick } else { text };
+    panel.with_x_notes(position, text.clone(), ", ")
 }
 
 /// The rows of all panels, each after the name of its panel.
@@ -107,7 +107,7 @@ fn stacked_panels(figure: &Figure, panels: &[Panel], split: &Split) -> PanelCell
         Split::Parameter(key) => Parameter::named(key).name_text(),
         // The names of metrics need no heading.
         Split::Metric => String::new(),
-        Split::Source => "source".to_owned(),
+        Split::Source => text!("print-source"),
     };
     let mut label_headings = first.label_headings.clone();
     label_headings.insert(0, split_heading);
@@ -133,17 +133,17 @@ fn panel_cells(figure: &Figure, panel: &Panel) -> PanelCells {
     let (heading, label_heading, cells) = match &panel.plot {
         Plot::Points(points) if points.x_kind == XKind::Throughput => {
             let latency = panel.y_quantity().label();
-            let heading = format!("throughput (ops/s), with {latency} in parentheses");
+            let heading = text!("print-load-curve", latency = latency);
             (heading, x_heading(panel), load_curves(panel))
         }
         Plot::Points(_) => (y_heading(panel), x_heading(panel), points_and_bounds(figure, panel)),
         Plot::Stacked(bars) => return stacks(figure, panel, bars),
         Plot::Timelines(_) => {
-            (y_heading(panel), panel.style.shown(wording::TIME), timelines(panel))
+            (y_heading(panel), panel.style.shown(&text!("drawn-time")), timelines(panel))
         }
         Plot::Distributions => {
             // The label of the y axis is that of the shares, and not of the quantiles.
-            (metric_label(&panel.metric), "percentile".to_owned(), quantiles(panel))
+            (metric_label(&panel.metric), text!("parameter-percentile"), quantiles(panel))
         }
         Plot::Surface(surface) => {
             let heading = if figure.has_several_metrics() {
@@ -186,9 +186,10 @@ fn grouped_by_series(panel: &Panel) -> PanelCells {
     let mut cells = Pivot::default();
     for row in &panel.rows {
         let series = &panel.series[row.series];
-        let column = if series.is_simulated() { "simulated" } else { "measured" };
+        let column =
+            text!(if series.is_simulated() { "print-simulated" } else { "print-measured" });
         let labels = [series.legend.clone(), row_label(panel, row.position)];
-        insert_point(&mut cells, panel, row, &labels, column);
+        insert_point(&mut cells, panel, row, &labels, &column);
     }
     let label_headings = vec![String::new(), x_heading(panel)];
     PanelCells { heading: y_heading(panel), label_headings, cells }
@@ -229,7 +230,11 @@ fn stacks(figure: &Figure, panel: &Panel, bars: &StackedBars) -> PanelCells {
     let mut cells = Pivot::default();
     for row in &panel.rows {
         let position = row_label(panel, row.position);
-        let part = if let Place::Part(index) = row.place { &bars.parts[index] } else { "total" };
+        let part = if let Place::Part(index) = row.place {
+            bars.parts[index].clone()
+        } else {
+            text!("stack-total")
+        };
         let field = value(estimate_text(&Estimate {
             median: row.y.median / factor,
             low: row.y.low.map(|low| low / factor),
@@ -237,9 +242,9 @@ fn stacks(figure: &Figure, panel: &Panel, bars: &StackedBars) -> PanelCells {
             ..row.y
         }));
         if has_systems_on_x {
-            cells.insert(vec![part.to_owned()], &position, field);
+            cells.insert(vec![part], &position, field);
         } else {
-            cells.insert(vec![position, part.to_owned()], &panel.series[row.series].legend, field);
+            cells.insert(vec![position, part], &panel.series[row.series].legend, field);
         }
     }
     let name = panel.style.y.label.as_ref().unwrap_or(&bars.quantity.name);
@@ -247,7 +252,7 @@ fn stacks(figure: &Figure, panel: &Panel, bars: &StackedBars) -> PanelCells {
         Some(unit) => unit.label(name),
         None => with_unit(name, bars.quantity.unit),
     };
-    let mut label_headings = vec!["component".to_owned()];
+    let mut label_headings = vec![text!("print-component")];
     if !has_systems_on_x {
         label_headings.insert(0, x_heading(panel));
     }
@@ -268,7 +273,11 @@ fn quantiles(panel: &Panel) -> Pivot {
     for row in &panel.summaries {
         if let Place::Quantile(name) = row.place {
             let column = &panel.series[row.series].legend;
-            cells.insert(vec![name.to_owned()], column, value(number_text(row.y.value())));
+            cells.insert(
+                vec![text!("print-quantile", quantile = name)],
+                column,
+                value(number_text(row.y.value())),
+            );
         }
     }
     cells
@@ -279,7 +288,7 @@ fn ratios(figure: &Figure, panel: &Panel, surface: &Surface) -> Pivot {
     let is_one_of_several = figure.has_several_metrics();
     let column = |position: usize| {
         if is_one_of_several {
-            return panel.x_axis.tick(position);
+            return panel.x_axis.values[position].tick.clone();
         }
         legend_name(&panel.x_axis.values[position].text, surface.xs[position].is_simulated)
     };
@@ -304,20 +313,18 @@ fn ratios(figure: &Figure, panel: &Panel, surface: &Surface) -> Pivot {
 fn maps_heading(figure: &Figure) -> String {
     let panel = figure.first_panel();
     let Plot::Surface(surface) = &panel.plot else { return figure.title.clone() };
-    let mut heading = format!(
-        "{} of {} relative to {}, by {}",
-        figure.metric_text(),
-        panel.series[surface.series].legend,
-        surface.baseline_name(&panel.series),
-        panel.x_axis.label
+    let heading = text!(
+        "print-maps",
+        ratio = wording::MapLegend::new(figure, panel, surface).ratio,
+        axis = &panel.x_axis.label,
     );
     let columns = panel.x_axis.values.iter().zip(&surface.xs);
     let simulated: Vec<&str> =
         columns.filter(|(_, x)| x.is_simulated).map(|(on_axis, _)| on_axis.text.as_str()).collect();
-    if !simulated.is_empty() {
-        heading = format!("{heading}; our points at {} are simulated", listed(&simulated));
+    if simulated.is_empty() {
+        return heading;
     }
-    heading
+    text!("print-maps-simulated", heading = heading, positions = listed(&simulated))
 }
 
 /// A cell that is aligned like a number.
@@ -333,8 +340,10 @@ fn estimate_text(estimate: &Estimate) -> String {
         Some((low, high)) => {
             let [low, high] = [low, high].map(number_text);
             // A hyphen would be mistaken for the sign of a number or of its exponent.
-            let separator = if low.contains('-') || high.contains('-') { " to " } else { "-" };
-            format!("{} ({low}{separator}{high})", number_text(value))
+            let range =
+                if low.contains('-') || high.contains('-') { "range" } else { "range-short" };
+            let interval = text!(range, low = low, high = high);
+            text!("with-interval", value = number_text(value), interval = interval)
         }
         None if value.fract() == 0.0 => format!("{value:.0}"),
         None => number_text(value),

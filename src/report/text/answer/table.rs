@@ -173,7 +173,7 @@ impl Builder {
         if self.flaws.is_empty() {
             return Vec::new();
         }
-        let terms: Vec<&str> = self.flaws.iter().map(|flaw| flaw.term()).collect();
+        let terms: Vec<String> = self.flaws.iter().map(|flaw| flaw.term()).collect();
         vec![format!("{FLAW_MARK} {}.", capitalised(&terms.join(", ")))]
     }
 }

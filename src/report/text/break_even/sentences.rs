@@ -119,7 +119,8 @@ fn clear_lead(panel: BreakEvenPanel<'_>) -> Option<String> {
 
 /// Where the systems of the thesis break even, for the sizes of its own curve.
 pub fn thesis_location(plot: &BreakEven) -> Option<String> {
-    let clause = clause(plot, CODED.name, "writes", &Crossings::at_sizes_from(plot, LARGE_BYTES)?);
+    let clause =
+        clause(plot, &CODED.name(), "writes", &Crossings::at_sizes_from(plot, LARGE_BYTES)?);
     Some(format!("Fitted to the measurements of the thesis, the model breaks even {clause}"))
 }
 

@@ -3,9 +3,10 @@
 use super::{conditions, trial_counts};
 use crate::figures::footnote::{self, is_in_footnote, note_in_trials};
 use crate::figures::{Figure, Origin, Plot, Row, wording};
+use crate::format::alternatives;
 use crate::trials::Note;
-use distkv_experiment::Parameter;
 use distkv_experiment::stats::{RANGE_BELOW, TRIALS_MIN};
+use distkv_experiment::{Parameter, text};
 
 /// The [`method`] followed by the [`footnote`].
 pub fn full_method(figure: &Figure) -> String {
@@ -33,7 +34,7 @@ fn method(figure: &Figure) -> String {
         }
     }
     if origin.builds > 1 {
-        parts.push(format!("trials from {} builds, each ratio within one build", origin.builds));
+        parts.push(text!("method-builds", count = origin.builds));
     }
     clauses(parts)
 }
@@ -50,7 +51,7 @@ pub fn setup_sentence(figure: &Figure) -> String {
         events(figure),
         clauses(footnote::clauses(figure)),
     ];
-    format!("Setup: {}.", clauses(parts))
+    text!("method-setup", clauses = clauses(parts))
 }
 
 /// The footnote of the drawing, with the clauses that the figure's `names` replace.
@@ -58,41 +59,41 @@ pub fn footnote(figure: &Figure) -> String {
     clauses(footnote::clauses(figure).iter().map(|clause| figure.style.shown(clause)).collect())
 }
 
-/// The name of the intervals of a timeline: that of a median of few trials is their range.
-const fn interval_name(has_only_ranges: bool) -> &'static str {
-    if has_only_ranges { "range" } else { "95 % CI" }
-}
-
 /// What the figure's numbers are, and of how many trials.
 fn statistics(figure: &Figure, origin: &Origin) -> String {
-    let trials = trial_counts(origin);
     let plot = &figure.first_panel().plot;
     let is_timeline = matches!(plot, Plot::Timelines(_));
-    if matches!(plot, Plot::Distributions) {
-        format!("samples of {trials}")
+    let entry = if matches!(plot, Plot::Distributions) {
+        "method-samples"
     } else if origin.trials_max == 1 {
-        "one trial each, no interval".to_owned()
+        "method-one-trial"
     } else if is_timeline && origin.has_some_ranges() {
-        format!("median of {trials}, 95 % CI, or range if fewer than {RANGE_BELOW} trials")
+        "method-median-some-ranges"
+    } else if is_timeline && origin.has_only_ranges() {
+        "method-median-range"
     } else if is_timeline {
-        format!("median of {trials}, {}", interval_name(origin.has_only_ranges()))
+        "method-median"
     } else if origin.trials_max < TRIALS_MIN {
-        format!("geometric mean of {trials}, no interval")
+        "method-mean-no-interval"
     } else if origin.trials_min < TRIALS_MIN {
-        format!("geometric mean of {trials}, 95 % CI for {TRIALS_MIN} or more trials")
+        "method-mean-some-intervals"
     } else {
-        format!("geometric mean of {trials}, 95 % CI")
-    }
+        "method-mean"
+    };
+    let least = if is_timeline { RANGE_BELOW } else { TRIALS_MIN };
+    text!(entry, trials = trial_counts(origin), least = least)
 }
 
 fn events(figure: &Figure) -> String {
-    footnote::events(figure).map(|events| format!("events: {events}")).unwrap_or_default()
+    footnote::events(figure)
+        .map(|events| text!("method-events", events = events))
+        .unwrap_or_default()
 }
 
 fn durability(origin: &Origin) -> String {
     let term = |mode: &String| Parameter::named("durability").term(&mode.as_str().into());
     let modes: Vec<String> = origin.durability.iter().map(term).collect();
-    format!("durability: {}", modes.join(" or "))
+    text!("method-durability", modes = alternatives(&modes))
 }
 
 fn deterministic_points(figure: &Figure) -> Option<String> {
@@ -100,7 +101,7 @@ fn deterministic_points(figure: &Figure) -> Option<String> {
     match figure.all_points().filter(|point| point.y.is_exact()).count() {
         0 => None,
         count if count == total => Some(Note::DETERMINISTIC.to_string()),
-        count => Some(format!("{count} of {total} points are {}", Note::DETERMINISTIC)),
+        count => Some(text!("method-deterministic", count = count, total = total)),
     }
 }
 
@@ -110,10 +111,8 @@ fn pooled_points(figure: &Figure) -> Option<String> {
         let point = panel.rows.iter().find(is_pooled)?;
         Some(&panel.x_value(point).text)
     })?;
-    match figure.all_points().filter(is_pooled).count() - 1 {
-        0 => Some(format!("at {first}: {}", Note::POOLED)),
-        more => Some(format!("at {first} and {more} more: {}", Note::POOLED)),
-    }
+    let others = figure.all_points().filter(is_pooled).count() - 1;
+    Some(text!("method-pooled", position = first, others = others))
 }
 
 /// Joins the `parts` that are not empty.

@@ -17,13 +17,14 @@ use super::break_even;
 use crate::figures::footnote::marks;
 use crate::figures::published::Publication;
 use crate::figures::{Figure, Origin, Panel, Plot, Series, wording};
+use crate::format::marks::thesis;
 use crate::format::{amount_text, capitalised, listed, trials_text};
-use crate::names::policy_text;
+use crate::names::condition_text;
 use crate::trials::{Note, peak_metric};
-use distkv_experiment::Parameter;
 use distkv_experiment::metric::Metric;
 use distkv_experiment::quantity::{GET, Unit};
 use distkv_experiment::stats::{Estimate, TRIALS_MIN};
+use distkv_experiment::{Parameter, text};
 use serde_json::Value;
 use std::fmt;
 
@@ -57,7 +58,6 @@ const STORAGE_AFTER_RUN: [Metric; 3] =
 const NAMED_MISSING_POINTS: usize = 2;
 /// A caption repeats what the drawing says only if it then has at most this many words.
 const WORDS_MAX: usize = 40;
-const ERROR_BARS: &str = "Error bars are 95 % confidence intervals";
 
 #[derive(Clone, Debug, PartialEq, Eq)]
 pub struct Caption {
@@ -84,9 +84,7 @@ impl Caption {
         parts.push(statistics(figure, &origin));
         parts.extend(marks(figure));
         parts.extend(omissions(figure, &origin));
-        parts.extend(
-            figure.publication().map(|source| format!("{}: {}", source.name(), source.citation())),
-        );
+        parts.extend(figure.publication().map(Publication::citation));
         parts.extend(thesis_caveat(figure));
         if let Some(reading) = break_even.or_else(|| reading(figure)) {
             let words: usize =
@@ -128,20 +126,26 @@ fn conditions(figure: &Figure, origin: &Origin) -> Vec<String> {
             continue;
         }
         if !TUNING.contains(&key) && !setup::is_default(key, &setting.value) {
-            conditions.push(in_words(key, &setting.value).unwrap_or_else(|| setting.text.clone()));
+            conditions.push(match setting.value.as_u64() {
+                Some(count) if key == "nodes" => text!("caption-nodes", count = count),
+                Some(_) | None => setting.text.clone(),
+            });
         }
     }
     sites::merge_common_site(figure, &mut conditions);
     conditions.extend(repaired_volume(figure));
     if is_after_load {
-        conditions.push("measured after loading".to_owned());
+        conditions.push(text!("caption-after-loading"));
     } else if plots_only(&STORAGE_AFTER_RUN) {
         let has_overwrites =
             figure.common_value("overwrite_rounds").is_some_and(|rounds| *rounds != 0.0);
-        let phase = if has_overwrites { "the overwrites" } else { "the run" };
-        conditions.push(format!("measured after {phase}"));
+        conditions.push(text!(if has_overwrites {
+            "caption-after-overwrites"
+        } else {
+            "caption-after-run"
+        }));
     } else if plots_only(&[peak_metric()]) {
-        conditions.push("best client count for each point".to_owned());
+        conditions.push(text!("caption-peak"));
     }
     let modes: Vec<Value> = origin.durability.iter().map(|mode| mode.as_str().into()).collect();
     if let [mode] = modes.as_slice()
@@ -150,7 +154,7 @@ fn conditions(figure: &Figure, origin: &Origin) -> Vec<String> {
         conditions.push(Parameter::named("durability").term(mode));
     }
     if origin.simulated && figure.series().into_iter().all(Series::is_simulated) {
-        conditions.push("simulated".to_owned());
+        conditions.push(condition_text("target", &"sim".into()));
     }
     conditions.retain(|condition| !condition.is_empty());
     conditions
@@ -163,49 +167,32 @@ fn repaired_volume(figure: &Figure) -> Option<String> {
     }
     let number = |key| figure.common_value(key)?.as_f64();
     let bytes = number("records")? * number("value_bytes")?;
-    Some(format!("{} of data", amount_text(bytes, Unit::Bytes)))
-}
-
-/// A small number of nodes as a word, because it begins the sentence.
-fn in_words(key: &str, value: &Value) -> Option<String> {
-    const FROM_TWO: [&str; 8] = ["two", "three", "four", "five", "six", "seven", "eight", "nine"];
-    if key != "nodes" {
-        return None;
-    }
-    let count = usize::try_from(value.as_u64()?).ok()?;
-    Some(format!("{} nodes", FROM_TWO.get(count.checked_sub(2)?)?))
+    Some(text!("caption-data", amount = amount_text(bytes, Unit::Bytes)))
 }
 
 /// What the plotted numbers are, where the axes may not say it.
 fn reading(figure: &Figure) -> Option<String> {
     let panel = figure.first_panel();
     if let Plot::Surface(surface) = &panel.plot {
-        Some(format!(
-            "Cells show the {} of {} relative to {}",
-            figure.metric_text(),
-            panel.series[surface.series].name,
-            surface.baseline_name(&panel.series)
+        Some(text!(
+            "caption-cells",
+            metric = figure.metric_text(),
+            system = &panel.series[surface.series].name,
+            baseline = surface.baseline_name(panel),
         ))
     } else if !figure.extras.by_clients.is_empty() {
         let counts: Vec<String> = panel.x_axis.values.iter().map(|x| x.value.to_string()).collect();
-        Some(format!("The points of a curve are for {} closed-loop clients", listed(&counts)))
+        Some(text!("caption-client-counts", counts = listed(&counts)))
     } else if figure.is_load_curve() {
-        Some("The client count doubles from point to point".to_owned())
+        Some(text!("caption-doubling-clients"))
     } else if figure.style.ratio {
-        Some(format!("Results are relative to {}", baseline_in_words(figure)))
+        let baseline = match &panel.baseline {
+            Some(baseline) if !figure.has_several_baselines() => baseline.in_sentence.clone(),
+            Some(_) | None => figure.baseline_name(),
+        };
+        Some(text!("caption-relative-to", baseline = baseline))
     } else {
         None
-    }
-}
-
-/// The baseline inside a sentence. Replication of several sizes is a description and no name, so it
-/// has no capital.
-fn baseline_in_words(figure: &Figure) -> String {
-    let name = figure.baseline_name();
-    let family = policy_text("replicate");
-    match name.strip_prefix(&family) {
-        Some(rest) if !figure.baseline_sizes().is_empty() => family.to_lowercase() + rest,
-        Some(_) | None => name.to_owned(),
     }
 }
 
@@ -216,45 +203,34 @@ fn thesis_caveat(figure: &Figure) -> Option<String> {
             && panel.points().is_some_and(|points| !points.bounds.is_empty())
     };
     (figure.publication() == Some(Publication::Thesis) && figure.panels.iter().any(has_read_bound))
-        .then(|| "in the thesis, responses bypassed the bandwidth limit".to_owned())
+        .then(|| text!("caption-thesis-reads", thesis = thesis()))
 }
 
 /// The kind of interval, or the reason why there is none.
 fn statistics(figure: &Figure, origin: &Origin) -> String {
-    let trials = trial_counts(origin);
     let has_interval = |estimate: &Estimate| estimate.low.is_some() && !estimate.is_exact();
-    match &figure.first_panel().plot {
-        Plot::Distributions => format!("Each curve pools the samples of {trials}"),
-        Plot::Surface(surface) if surface.break_even.is_some() => break_even::criterion(figure),
-        _ if origin.trials_max <= 1 => "Each result is from a single trial".to_owned(),
-        Plot::Timelines(_) if origin.has_only_ranges() => {
-            format!("Lines are medians of {trials}, and bands their range")
+    let entry = match &figure.first_panel().plot {
+        Plot::Distributions => "caption-pooled-samples",
+        Plot::Surface(surface) if surface.break_even.is_some() => {
+            return break_even::criterion(figure);
         }
-        Plot::Timelines(_) if origin.has_some_ranges() => {
-            "Lines are medians; bands are 95 % confidence intervals, or the range of few trials"
-                .to_owned()
-        }
-        Plot::Timelines(_) => "Lines are medians, and bands 95 % confidence intervals".to_owned(),
-        _ if origin.trials_max < TRIALS_MIN => {
-            format!("Results are geometric means of {trials}, without confidence intervals")
-        }
-        Plot::Surface(_) => {
-            "Parentheses mark ratios whose 95 % confidence interval includes 1".to_owned()
-        }
-        Plot::Stacked(_) => {
-            "Error bars, where shown, are 95 % confidence intervals of the total".to_owned()
-        }
+        _ if origin.trials_max <= 1 => "caption-one-trial",
+        Plot::Timelines(_) if origin.has_only_ranges() => "caption-bands-of-ranges",
+        Plot::Timelines(_) if origin.has_some_ranges() => "caption-bands-of-both",
+        Plot::Timelines(_) => "caption-bands",
+        _ if origin.trials_max < TRIALS_MIN => "caption-few-trials",
+        Plot::Surface(_) => "caption-parentheses",
+        Plot::Stacked(_) => "caption-error-bars-of-total",
         Plot::Points(_) if figure.all_points().all(|point| point.y.is_exact()) => {
-            "Results are identical in all trials".to_owned()
+            "caption-identical"
         }
         Plot::Points(_) if !figure.all_points().any(|point| has_interval(&point.y)) => {
-            "Results have no confidence intervals".to_owned()
+            "caption-no-intervals"
         }
-        Plot::Points(_) if origin.trials_min < TRIALS_MIN => {
-            format!("{ERROR_BARS}, for {TRIALS_MIN} or more trials")
-        }
-        Plot::Points(_) => ERROR_BARS.to_owned(),
-    }
+        Plot::Points(_) if origin.trials_min < TRIALS_MIN => "caption-some-error-bars",
+        Plot::Points(_) => "caption-error-bars",
+    };
+    text!(entry, trials = trial_counts(origin), least = TRIALS_MIN)
 }
 
 /// `3 trials`, or `3 to 7 trials`.
@@ -262,7 +238,7 @@ pub fn trial_counts(origin: &Origin) -> String {
     if origin.trials_min == origin.trials_max {
         trials_text(origin.trials_min)
     } else {
-        format!("{} to {} trials", origin.trials_min, origin.trials_max)
+        text!("caption-trial-range", least = origin.trials_min, most = origin.trials_max)
     }
 }
 
@@ -271,15 +247,15 @@ fn omissions(figure: &Figure, origin: &Origin) -> Vec<String> {
     let mut clauses = Vec::new();
     let missing = figure.missing_points();
     if missing.len() > NAMED_MISSING_POINTS {
-        clauses.push(format!("{} points have no valid trial", missing.len()));
+        clauses.push(text!("caption-missing-count", count = missing.len()));
     } else if !missing.is_empty() {
-        clauses.push(format!("no trial of {} is valid", listed(&missing)));
+        clauses.push(text!("caption-missing", points = listed(&missing)));
     }
     if origin.notes.contains_key(&Note::TOO_FEW_OPERATIONS) {
-        clauses.push("points with too few samples for the percentile are omitted".to_owned());
+        clauses.push(text!("caption-too-few-samples"));
     }
     if origin.notes.contains_key(&Note::STORED_BEFORE_FAILURES) {
-        clauses.push("storage was measured before the failures".to_owned());
+        clauses.push(text!("caption-stored-before-failures"));
     }
     clauses
 }

@@ -3,7 +3,8 @@
 use crate::figures::Figure;
 use crate::format::listed;
 use crate::names::{condition_text, parameter_text};
-use distkv_experiment::Parameters;
+use distkv_experiment::language::decimal;
+use distkv_experiment::{Parameters, text};
 use serde_json::Value;
 
 const SITES: &str = "sites";
@@ -16,9 +17,9 @@ pub fn round_trips(figure: &Figure) -> Option<String> {
         sites.clone_into(&mut parameters.sites);
         let table = figure.common_value("round_trips").and_then(Value::as_str);
         table.unwrap_or_default().clone_into(&mut parameters.round_trips);
-        times.push(parameters.site_layout()?.longest_round_trip_ms().to_string());
+        times.push(decimal(parameters.site_layout()?.longest_round_trip_ms()));
     }
-    (!times.is_empty()).then(|| format!("Round-trip times are up to {} ms", listed(&times)))
+    (!times.is_empty()).then(|| text!("caption-round-trips", times = listed(&times)))
 }
 
 /// The distinct lists of sites on the x axis, above the panels, in the series or in the setup.
@@ -51,7 +52,7 @@ pub fn merge_common_site(figure: &Figure, conditions: &mut Vec<String>) {
     if conditions.contains(&leader)
         && let Some(merged) = conditions.iter_mut().find(|condition| **condition == clients)
     {
-        *merged = format!("clients and leader in {}", parameter_text("client_site", site));
+        *merged = text!("caption-common-site", site = parameter_text("client_site", site));
         conditions.retain(|condition| *condition != leader);
     }
 }

@@ -4,9 +4,10 @@ use crate::analysis::environment::{Environment, Property};
 use crate::analysis::scope::{Scope, Span};
 use crate::figures::{Figure, Origin};
 use crate::format::{capitalised, listed, trials_text};
-use crate::text::caption::setup::{ARROWHEADS, DEFAULTS, has_outlying_interval};
+use crate::text::caption::setup::has_outlying_interval;
 use crate::text::caption::trial_counts;
 use distkv_experiment::stats::TRIALS_MIN;
+use distkv_experiment::text;
 
 /// The number of digits that identify a commit.
 const COMMIT_DIGITS: usize = 10;
@@ -28,7 +29,7 @@ impl Setup<'_> {
         rows.extend([
             ("Software", self.software()),
             ("Network", self.network()),
-            ("Defaults", if has_cluster { DEFAULTS.to_owned() } else { String::new() }),
+            ("Defaults", if has_cluster { text!("shared-defaults") } else { String::new() }),
             ("Trials", self.trials()),
             ("Statistics", self.statistics()),
         ]);
@@ -148,8 +149,9 @@ impl Setup<'_> {
         if self.figures.iter().any(|figure| figure.has_baseline()) {
             sentences.push("Ratios to a baseline come from paired trials");
         }
+        let arrowheads = text!("shared-arrowheads");
         if self.figures.iter().flat_map(|figure| &figure.panels).any(has_outlying_interval) {
-            sentences.push(ARROWHEADS);
+            sentences.push(&arrowheads);
         }
         sentences.join(". ")
     }

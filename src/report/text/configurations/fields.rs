@@ -26,10 +26,10 @@ pub fn marked(name: &str, row: &Row<'_>, compares_peaks: bool) -> String {
     let notes = row.main_notes(compares_peaks);
     // The terms of these two are too long for a cell, so the sentences around the table give them.
     if notes.contains(&Note::BEYOND_BOUND) {
-        marks.push("above bound");
+        marks.push("above bound".to_owned());
     }
     if notes.contains(&Note::NO_PREDICTION) {
-        marks.push(Note::NO_PREDICTION.key());
+        marks.push(Note::NO_PREDICTION.key().to_owned());
     }
     marks.iter().fold(name.to_owned(), |name, mark| format!("{name} ({mark})"))
 }
@@ -103,7 +103,7 @@ pub fn site_survival(sites: Sites) -> Field {
 
 /// The heading of a statistic of one kind of operation: `write p50`.
 pub fn operation_heading(kind: &str, statistic: &str) -> String {
-    let name = if kind == RMW { "RMW" } else { terms::operation_name(kind) };
+    let name = if kind == RMW { "RMW".to_owned() } else { terms::operation_name(kind) };
     format!("{name} {statistic}")
 }
 

@@ -84,7 +84,7 @@ fn bottlenecks(panel: &Panel) -> Option<String> {
     if panel.metric != Metric::Throughput && panel.metric != peak_metric() {
         return None;
     }
-    let mut systems_by_bottleneck: BTreeMap<&str, Vec<&str>> = BTreeMap::new();
+    let mut systems_by_bottleneck: BTreeMap<String, Vec<&str>> = BTreeMap::new();
     for (system, point) in points(panel) {
         if let Some(note) = point.notes.iter().find(|note| note.bottleneck().is_some()) {
             systems_by_bottleneck.entry(note.term()).or_default().push(system);

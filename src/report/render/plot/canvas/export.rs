@@ -3,6 +3,8 @@
 use super::font::{FAMILY, FONT_FILE};
 use super::{Canvas, svg};
 use crate::render::plot::PlotError;
+use krilla::SerializeSettings;
+use krilla::configure::{ConfigurationBuilder, PdfVersion};
 use krilla::page::PageSettings;
 use krilla_svg::{SurfaceExt as _, SvgSettings};
 use resvg::{tiny_skia, usvg};
@@ -83,7 +85,13 @@ fn to_pdf(tree: &usvg::Tree) -> Result<Vec<u8>, PlotError> {
     let height = tree.size().height() * POINTS_PER_PIXEL;
     let size = krilla::geom::Size::from_wh(width, height).ok_or(PlotError::NoSize)?;
     let settings = PageSettings::from_wh(width, height).ok_or(PlotError::NoSize)?;
-    let mut document = krilla::Document::new();
+    // LaTeX warns of a figure that is newer than its document, and PDF/A-1 is based on 1.4.
+    let configuration = ConfigurationBuilder::new().with_version(PdfVersion::Pdf14).finish();
+    let configuration = configuration.expect("without a validator, every version is allowed");
+    let mut document = krilla::Document::new_with(SerializeSettings {
+        configuration,
+        ..SerializeSettings::default()
+    });
     let mut page = document.start_page_with(settings);
     let mut surface = page.surface();
     surface.draw_svg(tree, size, SvgSettings::default()).ok_or(PlotError::PdfPage)?;

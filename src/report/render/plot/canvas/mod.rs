@@ -127,11 +127,13 @@ impl Canvas {
         self.elements.push(Element::SeriesEnd);
     }
 
-    /// Replaces each colour by the grey of the same brightness.
-    pub fn convert_to_greyscale(&mut self) {
+    /// Replaces each colour by the opaque one that it appears as on white paper, or by the grey of
+    /// that brightness. PDF/A-1, in which libraries take theses, forbids transparency.
+    pub fn convert_for_print(&mut self, is_greyscale: bool) {
         for element in &mut self.elements {
             if let Element::Shape(_, style) = element {
-                style.color = to_grey(style.color);
+                let colour = on_white(style.color);
+                style.color = if is_greyscale { to_grey(colour) } else { colour }.to_rgba();
             }
         }
     }
@@ -174,10 +176,15 @@ impl TextStyle {
     }
 }
 
-fn to_grey(colour: RGBAColor) -> RGBAColor {
-    let RGBAColor(red, green, blue, alpha) = colour;
-    let grey = super::style::brightness(RGBColor(red, green, blue));
-    RGBAColor(grey, grey, grey, alpha)
+#[expect(clippy::cast_possible_truncation, reason = "the result is from 0 to 255")]
+fn on_white(RGBAColor(red, green, blue, opacity): RGBAColor) -> RGBColor {
+    let blend = |channel: u8| 255 - (opacity * f64::from(255 - channel)).round() as u8;
+    RGBColor(blend(red), blend(green), blend(blue))
+}
+
+fn to_grey(colour: RGBColor) -> RGBColor {
+    let grey = super::style::brightness(colour);
+    RGBColor(grey, grey, grey)
 }
 
 #[cfg(test)]
@@ -185,8 +192,9 @@ mod tests {
     use super::*;
 
     #[test]
-    fn grey_keeps_brightness_and_opacity() {
-        assert_eq!(to_grey(RGBAColor(0, 114, 178, 0.5)), RGBAColor(86, 86, 86, 0.5));
-        assert_eq!(to_grey(WHITE.to_rgba()), WHITE.to_rgba());
+    fn a_printed_colour_keeps_its_brightness() {
+        assert_eq!(on_white(RGBAColor(0, 115, 255, 0.2)), RGBColor(204, 227, 255));
+        assert_eq!(to_grey(RGBColor(0, 114, 178)), RGBColor(86, 86, 86));
+        assert_eq!(to_grey(WHITE), WHITE);
     }
 }

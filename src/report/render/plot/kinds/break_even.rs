@@ -4,7 +4,7 @@
 use super::{LegendItem, PlotKind};
 use crate::figures::Panel;
 use crate::figures::break_even::{BreakEven, BreakEvenPanel, Slice};
-use crate::figures::wording::{self, BreakEvenLegend};
+use crate::figures::wording::BreakEvenLegend;
 use crate::names::size_text;
 use crate::render::plot::canvas::{Canvas, Dash, Position};
 use crate::render::plot::context::PanelContext;
@@ -15,6 +15,7 @@ use crate::render::plot::sheet::{
 use crate::render::plot::style::{BLUE, GREY, Marker, PALETTE, Pattern, SeriesStyle, VERMILION};
 use crate::statistics::latency_model::{Conditions, Outcome};
 use distkv_experiment::figure::{AxisSpec, ScaleKind};
+use distkv_experiment::text;
 use plotters::style::{BLACK, Color as _, RGBAColor};
 
 /// A curve that is known at only one bandwidth is drawn as a dash of twice this length.
@@ -53,9 +54,12 @@ impl PlotKind for BreakEven {
 struct Map<'a>(&'a BreakEven);
 
 impl Content for Map<'_> {
+    fn draw_background(&self, canvas: &mut Canvas, frame: &Frame<'_>) {
+        self.draw_shading(canvas, frame);
+    }
+
     fn draw(&self, canvas: &mut Canvas, frame: &Frame<'_>) {
         let position = |point: &Conditions| frame.position(point.rate_mbit, point.value_bytes);
-        self.draw_shading(canvas, frame);
         for piece in self.0.curve.iter().chain(&self.0.measured_curve()) {
             let mut path: Vec<Position> = piece.iter().map(position).collect();
             if let [point] = path[..] {
@@ -117,7 +121,8 @@ fn legend(context: &PanelContext<'_>) -> Vec<LegendEntry> {
     let panels = BreakEvenPanel::all(context.figure);
     let plots = || panels.iter().map(|panel| panel.plot);
     let texts = BreakEvenLegend::new(context.figure);
-    let entry = |sample, text: &str| LegendEntry { sample, label: context.text(text) };
+    let entry =
+        |sample, text: &str| LegendEntry { sample, label: context.figure.style.shown(text) };
     let mut legend = Vec::new();
     for outcome in Outcome::ALL {
         if plots().any(|plot| plot.count(outcome) > 0) {
@@ -130,7 +135,7 @@ fn legend(context: &PanelContext<'_>) -> Vec<LegendEntry> {
         }
     }
     if plots().any(|plot| !plot.curve.is_empty() || plot.has_measured_curve()) {
-        legend.push(entry(Sample::Contour, wording::BREAK_EVEN));
+        legend.push(entry(Sample::Contour, &text!("drawn-break-even")));
     }
     legend
 }

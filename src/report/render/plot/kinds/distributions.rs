@@ -1,14 +1,15 @@
 //! Cumulative distributions.
 
 use super::PlotKind;
-use crate::figures::{Line, Panel, wording};
-use crate::format::unit_symbol;
+use crate::figures::{Line, Panel};
+use crate::format::{fixed_text, unit_symbol};
 use crate::names::metric_label;
 use crate::render::plot::canvas::{Canvas, Position};
 use crate::render::plot::context::{PanelContext, StyledSeries};
 use crate::render::plot::marks::{self, Fill};
 use crate::render::plot::sheet::{Axis, Content, Frame, Sample, Scale, ScaleStart, Subplot, Tick};
 use crate::render::plot::style::SeriesStyle;
+use distkv_experiment::text;
 
 pub(super) struct Distributions;
 
@@ -24,14 +25,17 @@ impl PlotKind for Distributions {
             let mut entry = series.legend_entry(Sample::Line);
             // Panels differ in the number of samples, and the values of latencies are quantiles.
             if context.is_only_panel() && metric.latency().is_none() {
-                entry.label.push_str(&format!(", n={}", distribution.rows.len()));
+                entry.label = text!(
+                    "legend-sample-count",
+                    name = series.label,
+                    count = distribution.rows.len()
+                );
             }
             legend.push(entry);
         }
         let x_spec = &context.panel.style.x;
         let x_scale = Scale::new(&context.shared_x_values, ScaleStart::LeastValue, x_spec);
-        let x_label =
-            context.x_label(&metric_label(metric), unit_symbol(metric.unit_kind()).as_deref());
+        let x_label = context.x_label(&metric_label(metric), unit_symbol(metric.unit_kind()));
         Subplot {
             title: None,
             x: Axis::numeric(x_scale, x_label),
@@ -86,11 +90,11 @@ fn draw_curve(canvas: &mut Canvas, frame: &Frame<'_>, curve: Line<'_>, style: Se
 }
 
 fn share_axis(context: &PanelContext<'_>) -> Axis {
-    let tick = |value: f64| Tick { value, label: format!("{value:.2}") };
+    let tick = |value: f64| Tick { value, label: fixed_text(value, 2) };
     Axis {
         scale: Scale::between(0.0, 1.03),
         ticks: [0.0, 0.25, 0.5, 0.75, 1.0].into_iter().map(tick).collect(),
-        label: context.y_label(&context.text(wording::CUMULATIVE_FRACTION)),
+        label: context.y_label(&context.fixed_text("drawn-cumulative-fraction")),
         is_categorical: false,
     }
 }

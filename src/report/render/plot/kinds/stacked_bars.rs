@@ -2,7 +2,7 @@
 
 use super::bar_marks::{self, GROUP_WIDTH};
 use super::{LegendItem, PlotKind};
-use crate::figures::{Panel, Stack, StackedBars, wording};
+use crate::figures::{Panel, Stack, StackedBars};
 use crate::format::amount_text;
 use crate::render::plot::canvas::font::{NOTE_SIZE, text_width};
 use crate::render::plot::canvas::{Canvas, Position, Rect};
@@ -150,9 +150,9 @@ fn is_drawn_as_shares(context: &PanelContext<'_>) -> bool {
 }
 
 fn y_axis(bars: &StackedBars, context: &PanelContext<'_>, as_shares: bool) -> Axis {
-    let name = context.y_label(&context.text(&bars.quantity.name));
+    let name = context.y_label(&bars.quantity.name);
     if as_shares {
-        let name = context.y_label(&context.text(wording::SHARE_OF_TOTAL));
+        let name = context.y_label(&context.fixed_text("drawn-share-of-total"));
         return Axis::with_unit(Scale::between(0.0, 100.0), &name, Unit::Percent, 100.0);
     }
     let scale = match context.panel.style.y.range {

@@ -2,9 +2,9 @@
 //! break-even line between cells whose intervals lie on opposite sides of 1.
 
 use super::{LegendItem, PlotKind};
-use crate::figures::wording::{self, MapLegend};
+use crate::figures::wording::MapLegend;
 use crate::figures::{self, Coordinate, Panel, Row, Surface};
-use crate::format::ratio_decimals;
+use crate::format::{fixed_text, ratio_decimals};
 use crate::names::legend_name;
 use crate::render::plot::canvas::font::{NOTE_SIZE, TEXT_SIZE, text_width};
 use crate::render::plot::canvas::{Canvas, Rect, TextStyle};
@@ -12,6 +12,7 @@ use crate::render::plot::context::PanelContext;
 use crate::render::plot::marks;
 use crate::render::plot::sheet::{Axis, Content, Frame, LegendEntry, Sample, Subplot};
 use crate::render::plot::style::{BLUE, PALETTE, VERMILION};
+use distkv_experiment::text;
 use plotters::style::text_anchor::{HPos, VPos};
 use plotters::style::{BLACK, Color as _, RGBColor, WHITE};
 
@@ -52,14 +53,15 @@ enum Side {
 /// The one format of all ratios of a figure.
 struct RatioFormat {
     decimals: usize,
-    suffix: &'static str,
+    /// False for a bare number, without the sign of a factor.
+    is_factor: bool,
     size: f64,
 }
 
 impl Content for Cells<'_> {
     fn draw(&self, canvas: &mut Canvas, frame: &Frame<'_>) {
         for cell in &self.context.panel.rows {
-            self.draw_background(canvas, frame, cell);
+            self.draw_cell(canvas, frame, cell);
         }
         for edge in self.break_even_edges() {
             canvas.polyline(&edge.map(|[x, y]| frame.position(x, y)), BLACK.stroke_width(16));
@@ -75,7 +77,7 @@ impl Content for Cells<'_> {
 }
 
 impl Cells<'_> {
-    fn draw_background(&self, canvas: &mut Canvas, frame: &Frame<'_>, cell: &Row) {
+    fn draw_cell(&self, canvas: &mut Canvas, frame: &Frame<'_>, cell: &Row) {
         let log_ratio = cell.y.value().ln();
         let advantage = if self.is_less_better { -log_ratio } else { log_ratio };
         let strength = (advantage / SATURATION_RATIO.ln()).clamp(-1.0, 1.0);
@@ -85,7 +87,8 @@ impl Cells<'_> {
         let rect =
             Rect::from_corners(frame.position(x - 0.5, y - 0.5), frame.position(x + 0.5, y + 0.5));
         if !is_within_noise(cell) {
-            canvas.rectangle(rect, colour.mix(0.6 * strength.abs()).filled());
+            let colour = colour.mix(0.6 * strength.abs());
+            canvas.rectangle(rect, colour.filled());
             if strength < 0.0 {
                 marks::hatch_area(canvas, rect, colour);
             }
@@ -128,14 +131,14 @@ impl Cells<'_> {
             cells.iter().map(|cell| text_width(&format.text(cell), format.size)).fold(1, i32::max)
         };
         let room = cell_width - 40;
-        for (suffix, size) in [("x", TEXT_SIZE), ("x", NOTE_SIZE)] {
-            let format = RatioFormat { decimals, suffix, size };
+        for size in [TEXT_SIZE, NOTE_SIZE] {
+            let format = RatioFormat { decimals, is_factor: true, size };
             if widest(&format) <= room {
                 return format;
             }
         }
         // Smaller text is the last resort, because numbers that overlap cannot be read at all.
-        let plain = RatioFormat { decimals, suffix: "", size: NOTE_SIZE };
+        let plain = RatioFormat { decimals, is_factor: false, size: NOTE_SIZE };
         let factor = f64::from(cell_width - 10) / f64::from(widest(&plain));
         RatioFormat { size: NOTE_SIZE * factor.clamp(0.3, 1.0), ..plain }
     }
@@ -144,11 +147,11 @@ impl Cells<'_> {
     fn axis(&self, axis: &figures::Axis, coordinates: &[Coordinate], label: String) -> Axis {
         let mut names = Vec::new();
         for (position, coordinate) in coordinates.iter().enumerate() {
-            let tick = axis.tick(position);
+            let tick = &axis.values[position].tick;
             names.push(if coordinate.is_simulated && self.context.figure.has_several_metrics() {
                 format!("{tick}*")
             } else {
-                legend_name(&tick, coordinate.is_simulated)
+                legend_name(tick, coordinate.is_simulated)
             });
         }
         Axis::categorical(names, label)
@@ -156,7 +159,10 @@ impl Cells<'_> {
 
     fn legend(&self) -> Vec<LegendEntry> {
         let panel = self.context.panel;
-        let entry = |sample, text: &str| LegendEntry { sample, label: self.context.text(text) };
+        let entry = |sample, text: &str| LegendEntry {
+            sample,
+            label: self.context.figure.style.shown(text),
+        };
         let mut legend = Vec::new();
         // The panel of a publication shares the legend of ours.
         if !panel.is_published() {
@@ -166,14 +172,14 @@ impl Cells<'_> {
             legend.push(entry(Sample::HatchedArea(BASELINE_COLOUR.mix(0.3)), &texts.baseline_wins));
         }
         if self.context.panel.rows.iter().any(is_within_noise) {
-            legend.push(entry(Sample::None, wording::WITHIN_NOISE));
+            legend.push(entry(Sample::None, &text!("drawn-within-noise")));
         }
         let has_simulated = self.surface.xs.iter().any(|column| column.is_simulated);
         if has_simulated && self.context.figure.has_several_metrics() {
-            legend.push(entry(Sample::None, wording::SIMULATED_COLUMN));
+            legend.push(entry(Sample::None, &text!("drawn-simulated-column")));
         }
         if !self.break_even_edges().is_empty() {
-            legend.push(entry(Sample::Contour, wording::BREAK_EVEN));
+            legend.push(entry(Sample::Contour, &text!("drawn-break-even")));
         }
         legend
     }
@@ -182,8 +188,8 @@ impl Cells<'_> {
 impl RatioFormat {
     /// The ratio of a cell, in brackets if its interval includes 1.
     fn text(&self, cell: &Row) -> String {
-        let Self { decimals, suffix, .. } = *self;
-        let text = format!("{:.decimals$}{suffix}", cell.y.value());
+        let number = fixed_text(cell.y.value(), self.decimals);
+        let text = if self.is_factor { text!("factor", number = number) } else { number };
         if is_within_noise(cell) { format!("({text})") } else { text }
     }
 }

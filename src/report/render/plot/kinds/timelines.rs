@@ -1,7 +1,7 @@
 //! Timelines, with the bands of their intervals and their numbered events.
 
 use super::{PlotKind, value_and_interval};
-use crate::figures::{Event, Line, Panel, Row, Timelines, wording};
+use crate::figures::{Event, Line, Panel, Row, Timelines};
 use crate::render::plot::canvas::font::{NOTE_SIZE, text_width};
 use crate::render::plot::canvas::{Canvas, Dash, Position, TextStyle, to_units};
 use crate::render::plot::context::{PanelContext, StyledSeries};
@@ -9,8 +9,10 @@ use crate::render::plot::marks::{self, Fill};
 use crate::render::plot::sheet::{
     Axis, Content, Frame, HEADER_ROW_HEIGHT, Sample, Scale, ScaleStart, Subplot,
 };
-use crate::render::plot::style::{GRID_COLOUR, SeriesStyle};
+use crate::render::plot::style::GRID_COLOUR;
 use distkv_experiment::metric::Metric;
+use distkv_experiment::quantity::Unit;
+use distkv_experiment::text;
 use plotters::style::text_anchor::{HPos, VPos};
 use plotters::style::{Color as _, RGBColor};
 
@@ -55,19 +57,32 @@ struct EventMark {
 }
 
 impl Content for Curves<'_> {
+    /// In files, a band hides those behind it. So the edges of all bands are drawn on top.
+    fn draw_background(&self, canvas: &mut Canvas, frame: &Frame<'_>) {
+        if self.as_steps {
+            return;
+        }
+        let mut bands = Vec::new();
+        for (timeline, series) in self.timelines.iter().zip(self.series) {
+            let outlines = contiguous_runs(timeline.rows).filter_map(|run| band(frame, run));
+            bands.extend(outlines.map(|outline| (series, outline)));
+        }
+        for (series, outline) in &bands {
+            canvas.start_series(series.index);
+            canvas.fill_polygon(outline, series.style.colour.mix(0.18));
+        }
+        for (series, outline) in &bands {
+            canvas.start_series(series.index);
+            canvas.polyline(outline, series.style.colour.mix(0.45).stroke_width(4));
+        }
+        canvas.end_series();
+    }
+
     fn draw(&self, canvas: &mut Canvas, frame: &Frame<'_>) {
         for event in &self.events {
             event.draw(canvas, frame);
         }
         canvas.polyline(&frame.horizontal_line(frame.rect.top), GRID_COLOUR.stroke_width(3));
-        if !self.as_steps {
-            for (timeline, series) in self.timelines.iter().zip(self.series) {
-                canvas.start_series(series.index);
-                for run in contiguous_runs(timeline.rows) {
-                    draw_band(canvas, frame, run, series.style);
-                }
-            }
-        }
         for line_index in 0..self.timelines.len() {
             self.draw_timeline(canvas, frame, line_index);
         }
@@ -127,7 +142,8 @@ fn time_axis(context: &PanelContext<'_>) -> Axis {
         Scale::new(&times, ScaleStart::Zero, spec)
     };
     let tick_count = if context.estimated_width > 4000 { 12 } else { Axis::DEFAULT_TICK_COUNT };
-    Axis::with_tick_count(scale, context.x_label(wording::TIME, Some("s")), tick_count)
+    let label = context.x_label(&text!("drawn-time"), Some(Unit::Seconds.symbol()));
+    Axis::with_tick_count(scale, label, tick_count)
 }
 
 /// Puts the number of each event on the axis into the lowest row where it touches no other number.
@@ -162,19 +178,17 @@ fn step_path(frame: &Frame<'_>, points: &[Row]) -> Vec<Position> {
     path
 }
 
-/// Draws the intervals of a run as a band, if all its points on the axis have one.
-fn draw_band(canvas: &mut Canvas, frame: &Frame<'_>, run: &[Row], style: SeriesStyle) {
+/// The outline of the intervals of a run, if it has several points on the axis and all have one.
+fn band(frame: &Frame<'_>, run: &[Row]) -> Option<Vec<Position>> {
     let mut outline = Vec::new();
     let mut upper_edge = Vec::new();
     for point in run.iter().filter(|point| frame.x.contains(midpoint(point))) {
-        let (Some(low), Some(high)) = (point.y.low, point.y.high) else { return };
-        outline.push(frame.corner(midpoint(point), low));
-        upper_edge.push(frame.corner(midpoint(point), high));
+        outline.push(frame.corner(midpoint(point), point.y.low?));
+        upper_edge.push(frame.corner(midpoint(point), point.y.high?));
     }
-    if outline.len() >= 2 {
-        outline.extend(upper_edge.into_iter().rev());
-        canvas.fill_polygon(&outline, style.colour.mix(0.18));
-    }
+    let has_width = outline.len() >= 2;
+    outline.extend(upper_edge.into_iter().rev());
+    has_width.then_some(outline)
 }
 
 /// The runs of adjacent points: a line is interrupted where an interval has no number.

@@ -1,8 +1,9 @@
 //! An axis: a scale with its label and the labels of its ticks.
 
 use super::Scale;
-use crate::format::{LargerUnit, with_unit};
+use crate::format::{LargerUnit, fixed_text, with_unit};
 use distkv_experiment::quantity::Unit;
+use distkv_experiment::text;
 
 /// An axis without its position on the sheet.
 #[derive(Clone, Debug)]
@@ -75,19 +76,22 @@ fn ticks(scale: &Scale, count: u32, unit: f64) -> Vec<Tick> {
     let greatest = sizes.clone().fold(0.0, f64::max);
     // A suffix must suit the least tick of a logarithmic scale too.
     let deciding = if scale.is_log { sizes.fold(greatest, f64::min) } else { greatest };
-    let (divisor, suffix) = if deciding >= 1e6 {
-        (unit * 1e6, "M")
+    let (divisor, entry) = if deciding >= 1e6 {
+        (unit * 1e6, Some("number-millions"))
     } else if deciding >= 1e3 && greatest >= 1e4 {
-        (unit * 1e3, "k")
+        (unit * 1e3, Some("number-thousands"))
     } else {
-        (unit, "")
+        (unit, None)
     };
     let most_decimals = values.iter().map(|value| decimals(value / divisor)).max().unwrap_or(0);
     let tick = |value: f64| {
         let number = value / divisor;
         let decimals = if scale.is_log { decimals(number) } else { most_decimals };
-        let label =
-            if value == 0.0 { "0".to_owned() } else { format!("{number:.decimals$}{suffix}") };
+        let label = match entry {
+            _ if value == 0.0 => "0".to_owned(),
+            Some(entry) => text!(entry, number = fixed_text(number, decimals)),
+            None => fixed_text(number, decimals),
+        };
         Tick { value, label }
     };
     values.iter().copied().map(tick).collect()

@@ -6,7 +6,7 @@ use crate::render::plot::canvas::{Canvas, Position, Rect, TextStyle};
 use crate::render::plot::marks::{self, Fill};
 use crate::render::plot::style::SeriesStyle;
 use plotters::style::text_anchor::{HPos, VPos};
-use plotters::style::{BLACK, Color as _, RGBAColor, RGBColor};
+use plotters::style::{BLACK, Color as _, RGBAColor};
 
 #[derive(Clone, Debug)]
 pub(in crate::render::plot) struct LegendEntry {
@@ -28,7 +28,7 @@ pub(in crate::render::plot) enum Sample {
     /// A solid black line.
     Contour,
     Area(RGBAColor),
-    /// An area with thin diagonals in its full colour.
+    /// An area with thin diagonals in a stronger shade.
     HatchedArea(RGBAColor),
     /// No sample, for an entry that explains the numbers.
     None,
@@ -159,7 +159,7 @@ impl Sample {
             Self::Area(colour) => canvas.rectangle(rect, colour.filled()),
             Self::HatchedArea(colour) => {
                 canvas.rectangle(rect, colour.filled());
-                marks::hatch_area(canvas, rect, RGBColor(colour.0, colour.1, colour.2));
+                marks::hatch_area(canvas, rect, colour);
             }
         }
     }

@@ -13,6 +13,9 @@ pub(in crate::render::plot) const HEADER_ROW_HEIGHT: i32 = 120;
 
 /// What a kind of plot draws between the axes, and in the rows above them.
 pub(in crate::render::plot) trait Content {
+    /// Draws the shaded areas that lie behind the grid.
+    fn draw_background(&self, _canvas: &mut Canvas, _frame: &Frame<'_>) {}
+
     fn draw(&self, canvas: &mut Canvas, frame: &Frame<'_>);
 }
 
@@ -41,6 +44,7 @@ pub(super) struct PlacedSubplot<'a> {
 
 impl PlacedSubplot<'_> {
     pub fn draw(&self, canvas: &mut Canvas) {
+        self.subplot.content.draw_background(canvas, &self.frame);
         self.draw_grid(canvas);
         self.subplot.content.draw(canvas, &self.frame);
         self.draw_axes(canvas);

@@ -3,7 +3,7 @@
 use super::values::{self, MAX_LIFT, SIDE_MARGIN, ValueLayout};
 use super::{PointPlot, point_fill};
 use crate::figures::{Line, Row};
-use crate::format::{LargerUnit, common_decimals, ratio_decimals};
+use crate::format::{LargerUnit, common_decimals, fixed_text, ratio_decimals};
 use crate::render::plot::canvas::font::{NOTE_SIZE, text_width};
 use crate::render::plot::canvas::{Canvas, Position, Rect, to_units};
 use crate::render::plot::kinds::bar_marks::{self, GROUP_WIDTH};
@@ -214,7 +214,7 @@ impl ValueFormat {
 
     fn text(&self, point: &Row) -> String {
         let value = point.y.value() / self.divisor;
-        format!("{}{value:.decimals$}", point.bounded().sign(), decimals = self.decimals)
+        format!("{}{}", point.bounded().sign(), fixed_text(value, self.decimals))
     }
 }
 

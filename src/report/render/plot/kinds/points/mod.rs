@@ -7,7 +7,6 @@ mod values;
 
 use super::{PlotKind, value_and_interval};
 use crate::figures::{Panel, Points, Row, XKind, wording};
-use crate::names::plain_value;
 use crate::render::plot::canvas::font::NOTE_SIZE;
 use crate::render::plot::canvas::{Canvas, Position, TextStyle};
 use crate::render::plot::context::{PanelContext, StyledSeries};
@@ -98,7 +97,7 @@ impl<'a> PointPlot<'a> {
                 let scale = Scale::linear(&throughputs, ScaleStart::Zero);
                 Axis::with_unit(
                     scale,
-                    &self.context.text(wording::THROUGHPUT),
+                    &self.context.fixed_text("drawn-throughput"),
                     Unit::OperationsPerSecond,
                     0.0,
                 )
@@ -120,19 +119,14 @@ impl<'a> PointPlot<'a> {
         };
 
         let x_axis = &self.context.panel.x_axis;
-        let tick_label = |point: &Row| match self.points.x_kind {
-            XKind::Percentile => plain_value(&x_axis.values[point.position].value),
-            XKind::Number | XKind::Category(_) | XKind::Throughput => x_axis.tick(point.position),
-        };
         let ticks = points
             .iter()
             .filter(|point| has_tick(point.x) && (0.0..=1.0).contains(&scale.fraction(point.x)))
-            .map(|point| Tick { value: point.x, label: tick_label(point) })
+            .map(|point| Tick { value: point.x, label: x_axis.values[point.position].tick.clone() })
             .collect();
         let mut label = self.context.parameter_label();
-        let remark = self.context.text(wording::NOT_TO_SCALE);
-        if scale.is_evenly_spaced() && !remark.is_empty() {
-            label = format!("{label}, {remark}");
+        if scale.is_evenly_spaced() {
+            label = wording::not_to_scale(&self.context.figure.style, &label);
         }
         Axis { scale, ticks, label, is_categorical: false }
     }
@@ -183,19 +177,19 @@ impl<'a> PointPlot<'a> {
         wide_count >= 3 && 4 * wide_count >= heights.count()
     }
 
-    /// Says which side is better, and that the numbers are not measured if so.
+    /// The entry that says which side is better, and that the numbers are not measured if so.
     fn hint(&self) -> Option<&'static str> {
         let PanelContext { figure, panel, .. } = self.context;
         if self.rows().all(|point| point.has(Note::CALCULATED)) {
-            Some(wording::CALCULATED)
+            Some("drawn-calculated")
         } else if self.points.x_kind == XKind::Throughput {
-            Some(wording::LOWER_RIGHT_IS_BETTER)
+            Some("drawn-lower-right-is-better")
         } else if panel.style.ratio && figure.tolerance.is_some() {
-            Some(wording::CLOSER_TO_ONE_IS_BETTER)
+            Some("drawn-closer-to-one-is-better")
         } else if panel.metric.more_is_better()? {
-            Some(wording::HIGHER_IS_BETTER)
+            Some("drawn-higher-is-better")
         } else {
-            Some(wording::LOWER_IS_BETTER)
+            Some("drawn-lower-is-better")
         }
     }
 
@@ -208,7 +202,7 @@ impl<'a> PointPlot<'a> {
         let Some(hint) = self.hint() else { return };
         let y = frame.rect.top - HEADER_ROW_HEIGHT * (frame.header_rows - 1) - 45;
         let style = TextStyle::new(NOTE_SIZE, HPos::Center, VPos::Bottom);
-        canvas.text(&self.context.text(hint), Position::new(frame.rect.centre_x(), y), style);
+        canvas.text(&self.context.fixed_text(hint), Position::new(frame.rect.centre_x(), y), style);
     }
 
     /// Draws the line at 1 if y is a ratio.
