@@ -5,12 +5,15 @@ use super::dataset::{Condition, Dataset, Observation};
 use crate::names::plain_value;
 use crate::points::Point;
 use crate::trials::{ParameterList, matches};
-use distkv_experiment::{BaselineBy, Wording};
+use distkv_core::types::WriteTo;
+use distkv_experiment::{BaselineBy, Parameters, Wording, language, terms};
 use serde_json::Value;
 use std::collections::BTreeSet;
 
 /// The parameters that follow from the size of a cluster.
 const SIZE: [&str; 5] = ["nodes", "code", "k", "m", "copies"];
+/// The further parameters that the name of a system expresses.
+const NAMED: [&str; 3] = ["policy", "store", "write_to"];
 
 /// A block, applied to a dataset.
 pub struct Selection<'a> {
@@ -108,10 +111,7 @@ impl<'a> Selection<'a> {
         };
         let (subjects, references): (Vec<_>, Vec<_>) = pairs.iter().copied().unzip();
         let references: Vec<Member<'_>> = references.into_iter().flatten().collect();
-        let names = [
-            self.name(&subjects)?,
-            self.name(&references).unwrap_or_else(|| self.dataset.baseline_name().to_owned()),
-        ];
+        let names = [self.name(&subjects)?, self.name(&references).or_else(|| self.baseline())?];
         let outcomes = pairs.iter().filter_map(|&(member, other)| {
             let mut outcome = self.outcome(member, other)?;
             outcome.conditions.extend(self.own_parameters(member, &subjects));
@@ -210,7 +210,25 @@ impl<'a> Selection<'a> {
 
     /// The name that a sentence has for all `members`; None if there are none.
     fn name(&self, members: &[Member<'_>]) -> Option<String> {
-        Some(self.dataset.system_name(members.first()?.observation.system))
+        let observation = members.first()?.observation;
+        let parameters = &self.dataset.systems[observation.system].parameters;
+        let defaults = Parameters::default().by_name();
+        let is_in_name = |(key, value): (&str, &Value)| {
+            SIZE.contains(&key) || NAMED.contains(&key) || defaults.get(key) == Some(value)
+        };
+        let tells_systems_apart = parameters.contains("policy") || parameters.contains("code");
+        let is_renamed = observation.panel.series[observation.row.series].is_renamed;
+        if is_renamed || !tells_systems_apart || !parameters.iter().all(is_in_name) {
+            return Some(self.dataset.system_name(observation.system));
+        }
+        let trials: Vec<&Parameters> =
+            members.iter().map(|member| member.point.parameters()).collect();
+        systems_in_sentence(&trials)
+    }
+
+    /// The name of the baselines that the dataset does not plot, or of which it has several.
+    fn baseline(&self) -> Option<String> {
+        Some(self.dataset.first_panel().baseline.as_ref()?.in_sentence.clone())
     }
 }
 
@@ -259,6 +277,19 @@ impl<'a> Member<'a> {
     }
 }
 
+/// The system of all `trials` inside a sentence, without its code if they have several.
+fn systems_in_sentence(trials: &[&Parameters]) -> Option<String> {
+    let first = trials.first()?;
+    let name = terms::system_in_sentence(first);
+    if trials.iter().all(|trial| terms::system_in_sentence(trial) == name) {
+        return Some(name);
+    }
+    let family = language::find(&format!("answer-family-{}", first.policy), &[])
+        .unwrap_or_else(|| terms::policy_name(&first.policy));
+    let has_any_node_writes = trials.iter().all(|trial| trial.write_to == WriteTo::Any);
+    Some(if has_any_node_writes { terms::with_any_node_writes(&family) } else { family })
+}
+
 /// The `at` of `block`. The extremes of values that are no numbers are the ends of the x axis.
 fn wanted_values(block: &Wording, members: &[Member<'_>]) -> ParameterList {
     let mut wanted = ParameterList::default();
@@ -286,6 +317,7 @@ mod tests {
     use crate::comparisons::Standing;
     use crate::figures::samples;
     use distkv_experiment::Experiment;
+    use distkv_experiment::language::Catalogue;
     use distkv_experiment::sample::sample;
 
     const SIZES: &str = "baseline = 'replicate'\nfixed.baseline_by = 'tolerance'\ncases = [\
@@ -336,6 +368,25 @@ mod tests {
     }
 
     #[test]
+    fn systems_have_names_for_a_sentence_in_any_language() {
+        let names = |keys: &str| {
+            let Comparison { subject, reference, .. } = selected(SIZES, OVER_CODES, keys).unwrap();
+            format!("{subject} over {reference}")
+        };
+        assert_eq!(
+            names("of = 'code=4+2 write_to=any'\nover = 'policy=replicate'"),
+            "EC 4+2 with any-node writes over five-way replication"
+        );
+        assert_eq!(
+            names("of = 'policy=craft write_to=leader'\nover = 'policy=chain'"),
+            "erasure coding over chain replication"
+        );
+        let source = "system-craft = Kode { $code }\nin-sentence-chain = rantai";
+        let _scope = Catalogue::parse("text.ftl", source, &|_| ()).unwrap().enter();
+        assert_eq!(names("of = 'EC 2+1'\nover = 'Chain replication (3x)'"), "Kode 2+1 over rantai");
+    }
+
+    #[test]
     fn systems_that_differ_only_in_an_ignored_parameter_are_not_compared() {
         for (target, expected) in [("processes", &[1.0][..]), ("sim", &[])] {
             let points = format!(
@@ -358,7 +409,8 @@ mod tests {
     #[test]
     fn a_policy_that_cannot_serve_has_no_throughput_and_loses() {
         let points = "baseline = 'replicate'\n\
-            axes = { policy = ['replicate', 'rs-paxos'], failed_nodes = [0, 2] }";
+            cases = [{ policy = 'rs-paxos' }, { policy = 'replicate' },\
+            { policy = 'replicate', failed_nodes = 2 }]";
         let figure = "kind = 'bars'\nx = 'failed_nodes'\nseries = ['policy']";
         let comparison = selected(points, figure, "of = 'policy=rs-paxos'").unwrap();
         let worst = comparison.worst();

@@ -1,21 +1,21 @@
 //! The texts of `claims.md` and `checks.md`: Markdown tables of predictions and sanity checks.
 
-use crate::analysis::predictions::{Outcome, Prediction};
+use crate::analysis::predictions::Prediction;
 use crate::format::escape::markdown as escaped;
-use crate::names::legend_name;
-use crate::text::predictions::{pair_remarks, reason};
-use crate::trials::Note;
+use crate::format::fixed_text;
+use crate::text::predictions::{
+    heading, pair_remarks, qualifiers, reason, threshold, verdict_word,
+};
+use distkv_experiment::language::decimal;
+use distkv_experiment::text;
 use std::fmt::Write as _;
-
-/// The text that replaces a confidence interval that is unavailable or too wide to be informative.
-const TOO_FEW: &str = "too few pairs";
 
 /// The text of `claims.md`. The file of claims defines `defined_count` predictions beside its checks.
 pub fn claims_md(predictions: &[Prediction], defined_count: usize) -> String {
     document(
         predictions.iter().filter(|prediction| !prediction.is_check),
         defined_count,
-        "prediction",
+        "verdict-missing-predictions",
     )
 }
 
@@ -24,20 +24,19 @@ pub fn checks_md(predictions: &[Prediction], defined_count: usize) -> String {
     document(
         predictions.iter().filter(|prediction| prediction.is_check),
         defined_count,
-        "sanity check",
+        "verdict-missing-checks",
     )
 }
 
 /// A Markdown table with a row for each prediction.
 fn table<'a>(predictions: impl IntoIterator<Item = &'a Prediction>) -> String {
-    let mut text = "| prediction | experiment | threshold | ratio (95 % CI; simultaneous CI) | \
-                    verdict |\n| --- | --- | --- | --- | --- |\n"
-        .to_owned();
+    let headings = ["prediction", "experiment", "threshold", "intervals", "verdict"].map(heading);
+    let mut text = format!("| {} |\n| --- | --- | --- | --- | --- |\n", headings.join(" | "));
     for prediction in predictions {
         let cells = [
             claim_cell(prediction),
             escaped(&prediction.experiment),
-            prediction.threshold.to_string(),
+            threshold(prediction),
             ratio_cell(prediction),
             verdict_cell(prediction),
         ];
@@ -50,7 +49,7 @@ fn table<'a>(predictions: impl IntoIterator<Item = &'a Prediction>) -> String {
 fn document<'a>(
     predictions: impl Iterator<Item = &'a Prediction>,
     defined_count: usize,
-    noun: &str,
+    missing_id: &str,
 ) -> String {
     let (aside, asked): (Vec<&Prediction>, Vec<&Prediction>) =
         predictions.partition(|prediction| prediction.is_aside);
@@ -60,39 +59,32 @@ fn document<'a>(
         paragraphs.push(table(asked));
     }
     if missing_count > 0 {
-        let plural = if missing_count == 1 { "" } else { "s" };
-        paragraphs.push(format!("Not measured in this run: {missing_count} {noun}{plural}.\n"));
+        paragraphs.push(text!(missing_id, count = missing_count) + "\n");
     }
     let mut text = paragraphs.join("\n");
     if !aside.is_empty() {
         let names: Vec<&str> = aside.iter().map(|prediction| prediction.name.as_str()).collect();
-        let names = names.join(", ");
-        let _ = writeln!(text, "\nNot part of this profile (select them with --only): {names}.");
+        let _ = writeln!(text, "\n{}", text!("verdict-aside", names = names.join(", ")));
     }
     text
 }
 
 fn claim_cell(prediction: &Prediction) -> String {
-    let mut claim = prediction.statement.clone();
-    if prediction.pairs.beyond_bound > 0 {
-        let _ = write!(claim, "; {}", Note::BEYOND_BOUND);
-    }
-    if let Some(store) = &prediction.store {
-        let _ = write!(claim, "; {store}");
-    }
-    let claim = legend_name(&claim, prediction.is_simulated);
+    let claim = [vec![prediction.statement.clone()], qualifiers(prediction)].concat().join("; ");
     format!("{}: {}", escaped(&prediction.name), escaped(&claim))
 }
 
 fn ratio_cell(prediction: &Prediction) -> String {
     let pairs = prediction.pairs;
     let mut parts = vec![match prediction.ratio {
-        Some(ratio) => format!("{ratio:.2} ({})", intervals(prediction)),
+        Some(ratio) => {
+            text!("with-interval", value = fixed_text(ratio, 2), interval = intervals(prediction))
+        }
         None => "-".to_owned(),
     }];
     if pairs.left_out > 0 {
         let repeats = pairs.left_out + pairs.used;
-        parts.push(format!("{} of {repeats} repeats excluded", pairs.left_out));
+        parts.push(text!("verdict-excluded-repeats", count = pairs.left_out, repeats = repeats));
     }
     parts.extend(pair_remarks(pairs));
     parts.join("; ")
@@ -100,9 +92,9 @@ fn ratio_cell(prediction: &Prediction) -> String {
 
 fn intervals(prediction: &Prediction) -> String {
     if prediction.pairs.used == 1 {
-        "one pair".to_owned()
+        text!("verdict-one-pair")
     } else if prediction.interval.is_none() && prediction.corrected_interval.is_none() {
-        TOO_FEW.to_owned()
+        text!("verdict-no-interval")
     } else {
         format!("{}; {}", ends(prediction.interval), ends(prediction.corrected_interval))
     }
@@ -110,29 +102,25 @@ fn intervals(prediction: &Prediction) -> String {
 
 fn ends(interval: Option<[f64; 2]>) -> String {
     match interval {
-        Some([low, high]) => format!("{low:.2}-{high:.2}"),
-        None => TOO_FEW.to_owned(),
+        Some([low, high]) => {
+            text!("range-short", low = fixed_text(low, 2), high = fixed_text(high, 2))
+        }
+        None => text!("verdict-no-interval"),
     }
 }
 
 fn verdict_cell(prediction: &Prediction) -> String {
-    let reason = reason(prediction);
-    let reason = escaped(reason.as_deref().unwrap_or("not enough trials"));
-    let verdict = match prediction.outcome {
-        Outcome::Holds | Outcome::ReachesItsBound => "holds",
-        Outcome::DoesNotHold => "**fails**",
-        Outcome::NearThreshold | Outcome::Undecided => return format!("undecided: {reason}"),
-    };
+    let word = verdict_word(prediction.outcome);
+    if !prediction.outcome.is_decided() {
+        let reason = reason(prediction).unwrap_or_else(|| text!("verdict-too-few-trials"));
+        return text!("verdict-with-reason", verdict = word, reason = escaped(&reason));
+    }
+    let verdict = if prediction.outcome.has_failed() { format!("**{word}**") } else { word };
     let Some((bound, share)) = prediction.bound.zip(prediction.share_of_bound()) else {
-        return verdict.to_owned();
+        return verdict;
     };
-    format!("{verdict}: {share:.2} of the analytical bound of {}", short_number(bound))
-}
-
-/// A number with up to two decimals, without trailing zeros.
-fn short_number(value: f64) -> String {
-    let text = format!("{value:.2}");
-    text.trim_end_matches('0').trim_end_matches('.').to_owned()
+    let bound = decimal((bound * 100.0).round() / 100.0);
+    text!("verdict-with-bound", verdict = verdict, share = fixed_text(share, 2), bound = bound)
 }
 
 #[cfg(test)]

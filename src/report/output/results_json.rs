@@ -6,12 +6,13 @@
 use crate::model::Report;
 use crate::names::metric_column;
 use crate::points::{self, PooledLatency};
-use crate::text::quality;
+use crate::text::{faults, quality};
 use crate::trials::{Note, ParameterValues};
 use distkv_experiment::Experiment;
 use distkv_experiment::atomic_file::{ResultError, write_generated};
 use distkv_experiment::bottleneck::{Bottleneck, BusiestLinks, limit_words};
 use distkv_experiment::cost::NodeTraffic;
+use distkv_experiment::language::in_english;
 use distkv_experiment::metric::Metric;
 use distkv_experiment::panel::Content;
 use distkv_experiment::quantity::{ALL_KINDS, OPERATION_KINDS};
@@ -314,7 +315,7 @@ fn faults(point: &points::Point<'_>) -> Vec<Fault> {
         return Vec::new();
     }
     let fault = |effect: &points::FaultEffect<'_>| Fault {
-        name: crate::text::faults::name(effect.step),
+        name: in_english(|| faults::name(effect.step)),
         at_ms: effect.step.at_ms,
         trials: effect.injected_count,
         trials_with_outage: effect.outages_ms.len(),

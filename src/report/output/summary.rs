@@ -9,10 +9,11 @@ use crate::model::{ExperimentReport, Report, Summary};
 use crate::text::caption::trial_counts;
 use crate::text::chapter::{PRECISION_NOTE, precision_cells};
 use crate::text::{environment, predictions, quality, ratios};
+use distkv_experiment::text;
 use std::fmt::Write as _;
 
 pub fn text(report: &Report<'_>) -> String {
-    let mut text = "# Results\n".to_owned();
+    let mut text = format!("# {}\n", text!("report-results"));
     if let Some(summary) = Summary::new(report) {
         push_paragraph(&mut text, &markdown(&summary.sentences.join(" ")));
     }
@@ -20,12 +21,12 @@ pub fn text(report: &Report<'_>) -> String {
         push_paragraph(&mut text, &markdown(&warning));
     }
     for mark in environment::mixed_files(&report.environment) {
-        push_paragraph(&mut text, &markdown(&format!("These results mix {mark}.")));
+        push_paragraph(&mut text, &markdown(&text!("report-mixed", what = mark)));
     }
     let first_further = report.first_after_chapter();
     for (index, experiment) in report.answered().into_iter().enumerate() {
         if Some(index) == first_further {
-            push_paragraph(&mut text, "# Further questions");
+            push_paragraph(&mut text, &format!("# {}", text!("report-further-questions")));
         }
         let answer = &experiment.answer;
         push_paragraph(&mut text, &format!("## {}", markdown(&experiment.heading())));
@@ -36,13 +37,16 @@ pub fn text(report: &Report<'_>) -> String {
         if !answer.notes.is_empty() {
             push_paragraph(&mut text, &markdown(&answer.notes.join(" ")));
         }
-        push_paragraph(&mut text, "<details><summary>Figures, method and predictions</summary>");
+        push_paragraph(
+            &mut text,
+            &format!("<details><summary>{}</summary>", text!("report-details")),
+        );
         push_paragraph(&mut text, &method(experiment));
         text.push_str("</details>\n");
     }
     text.push_str(&precision(report));
     text.push_str(&setup_and_statistics(report));
-    push_paragraph(&mut text, &format!("Prices: {}.", markdown(&report.prices.source)));
+    push_paragraph(&mut text, &markdown(&text!("report-prices", source = &report.prices.source)));
     text
 }
 
@@ -52,20 +56,20 @@ fn method(experiment: &ExperimentReport<'_>) -> String {
     for report in &experiment.figures {
         let _ = writeln!(
             text,
-            "- **[{}](figures/{}.svg).** {}\n  - Method: {}.",
+            "- **[{}](figures/{}.svg).** {}\n  - {}",
             markdown(&report.caption.lead),
             report.figure.id,
             markdown(&report.caption.body),
-            markdown(&report.method)
+            markdown(&text!("report-method", method = &report.method))
         );
     }
     push_paragraph(&mut text, &experiment.trial_counts());
     let expectation = &experiment.experiment.claim;
     if !expectation.is_empty() {
-        push_paragraph(&mut text, &format!("Hypothesis: {}", markdown(expectation)));
+        push_paragraph(&mut text, &markdown(&text!("report-hypothesis", hypothesis = expectation)));
     }
     for message in diagnostics::messages(experiment.problems.iter().copied()) {
-        push_paragraph(&mut text, &format!("Note on {}.", markdown(&message)));
+        push_paragraph(&mut text, &markdown(&text!("report-problem", problem = message)));
     }
     for table in [predictions::table(&experiment.predictions), ratios_table(experiment)] {
         if !table.rows.is_empty() {
@@ -73,7 +77,7 @@ fn method(experiment: &ExperimentReport<'_>) -> String {
         }
     }
     if let Some(table) = &experiment.costs {
-        push_paragraph(&mut text, "Cost per operation, summed over all nodes:");
+        push_paragraph(&mut text, &text!("report-costs"));
         push_table(&mut text, table);
     }
     if let Some(configurations) = &experiment.configurations {
@@ -85,7 +89,7 @@ fn method(experiment: &ExperimentReport<'_>) -> String {
 
 fn ratios_table(experiment: &ExperimentReport<'_>) -> Table {
     let rows = experiment.figures.iter().flat_map(|report| report.ratio_rows.iter().cloned());
-    Table::for_people(ratios::headings().iter().map(String::as_str), rows)
+    Table::for_people(ratios::headings(), rows)
 }
 
 /// The intervals of each figure; empty if no figure has any.
@@ -102,8 +106,13 @@ fn precision(report: &Report<'_>) -> String {
     if !has_intervals {
         return String::new();
     }
-    let mut text = format!("\n## Precision of the figures\n\n{PRECISION_NOTE}\n");
-    let headings = ["figure", "per point", "median interval", "widest interval"];
+    let mut text = format!("\n## {}\n\n{PRECISION_NOTE}\n", text!("report-precision"));
+    let headings = [
+        text!("report-column-figure"),
+        text!("report-column-trials"),
+        text!("report-column-median-interval"),
+        text!("report-column-widest-interval"),
+    ];
     push_table(&mut text, &Table::for_people(headings, rows));
     text
 }
@@ -111,16 +120,18 @@ fn precision(report: &Report<'_>) -> String {
 fn setup_and_statistics(report: &Report<'_>) -> String {
     let environment = &report.environment;
     let mut text = format!(
-        "\n## Setup and statistics\n\n{} Tables give 95 % confidence intervals in brackets.\n",
-        markdown(&report.setup)
+        "\n## {}\n\n{} {}\n",
+        text!("report-statistics"),
+        markdown(&report.setup),
+        text!("report-intervals")
     );
     if environment.has_shared_machine {
-        text.push_str("Ratios measured on loopback, without a bandwidth limit, ");
-        text.push_str("do not carry over to a cluster.\n");
+        let _ = writeln!(text, "{}", text!("report-loopback"));
     }
     if environment.simulated_count > 0 {
-        let simulated = environment.simulated_count;
-        let _ = writeln!(text, "{simulated} of {} trials were simulated.", environment.trial_count);
+        let (simulated, count) = (environment.simulated_count, environment.trial_count);
+        let _ =
+            writeln!(text, "{}", text!("report-simulated", simulated = simulated, count = count));
     }
     let paragraphs = [
         quality::histories(&report.quality),

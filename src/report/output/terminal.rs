@@ -1,10 +1,12 @@
 //! What a run prints at its end: the answers, the predictions, and the warnings.
 
 use crate::analysis::predictions::Prediction;
+use crate::format::marks::without_marks;
 use crate::format::table::TERMINAL_WIDTH;
 use crate::format::wrapped;
 use crate::model::{ExperimentReport, FigureReport, Report};
 use crate::text::{predictions, quality};
+use distkv_experiment::text;
 use distkv_store::system::quoting::one_line;
 use std::fmt::Write as _;
 use std::io::IsTerminal as _;
@@ -15,7 +17,7 @@ pub fn report(report: &Report<'_>) -> String {
     let answered = report.answered();
     let mut answers: Vec<String> = answered.iter().map(|experiment| answer(experiment)).collect();
     if let Some(index) = report.first_after_chapter() {
-        answers.insert(index, "Further questions, which the supplement answers:\n\n".to_owned());
+        answers.insert(index, text!("report-supplement-follows") + "\n\n");
     }
     let mut text = answers.concat();
     let listed: Vec<&Prediction> = answered
@@ -28,7 +30,7 @@ pub fn report(report: &Report<'_>) -> String {
     }
     let mut lines = predictions::tallies(report.predictions);
     if let Some(budget) = &report.next_budget {
-        lines.push(format!("To decide more predictions, continue with --budget {budget}."));
+        lines.push(text!("verdict-more-budget", budget = budget));
     }
     // Scripts search for whole warnings, and so do unit tests, which may run in a terminal.
     let wraps = !cfg!(test) && std::io::stdout().is_terminal();
@@ -72,7 +74,10 @@ fn answer(experiment: &ExperimentReport<'_>) -> String {
 }
 
 fn paragraph(text: &str) -> String {
-    wrapped(&one_line(text), TERMINAL_WIDTH).iter().map(|line| indented(line)).collect()
+    wrapped(&one_line(&without_marks(text)), TERMINAL_WIDTH)
+        .iter()
+        .map(|line| indented(line))
+        .collect()
 }
 
 fn indented(line: &str) -> String {

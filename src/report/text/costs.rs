@@ -5,8 +5,8 @@ use crate::format::ratio_text;
 use crate::format::table::{Field, Table};
 use crate::names::{condition_text, policy_text};
 use crate::points::Point;
-use distkv_experiment::Experiment;
 use distkv_experiment::terms::coded_system_name;
+use distkv_experiment::{Experiment, text};
 
 /// The cost of an operation at every point; None if no point can be compared with the baseline.
 pub fn cost_table(
@@ -18,13 +18,13 @@ pub fn cost_table(
     let rows = cost_rows(experiment, points, prices)?;
     let currency = &prices.currency;
     let headings = [
-        "configuration",
-        "CPU (\u{b5}s)",
-        "written (B)",
-        "sent (B)",
-        &format!("{currency} per 1M ops"),
-        &format!("relative to {}", policy_text(baseline)),
-        &format!("{currency} per GB-month"),
+        text!("costs-configuration"),
+        text!("costs-cpu"),
+        text!("costs-written"),
+        text!("costs-sent"),
+        text!("costs-of-million", currency = currency),
+        text!("answer-relative-column", baseline = policy_text(baseline)),
+        text!("costs-of-month", currency = currency),
     ];
     Some(Table::for_people(headings, rows.iter().map(|row| fields(row, prices))))
 }
@@ -32,7 +32,7 @@ pub fn cost_table(
 fn fields(row: &CostRow, prices: &Prices) -> Vec<Field> {
     let relative_price = match &row.ratio {
         Some(ratio) => Field::Text(ratio_text(&ratio.estimate)),
-        None if row.has_baseline => Field::plain("unknown"),
+        None if row.has_baseline => number_or_unknown(None),
         None => Field::Empty,
     };
     vec![

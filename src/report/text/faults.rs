@@ -1,41 +1,44 @@
 //! The faults of a sweep in words: their names, their times, and the outage of each system.
 
 use crate::analysis::configurations::Configurations;
-use crate::format::{listed, number_text};
+use crate::format::{alternatives, capitalised, listed, number_text};
 use crate::names::condition_text;
 use crate::points::FaultEffect;
-use distkv_experiment::{Fault, FaultStep, terms};
+use distkv_experiment::language::{self, decimal};
+use distkv_experiment::{Fault, FaultStep, terms, text};
 
 /// The name of a fault as a noun phrase without an article, such as `leader failure`.
 pub fn name(step: &FaultStep) -> String {
-    let Ok(fault) = step.action.parse() else { return format!("event '{}'", step.action) };
-    let change =
-        |key, value: serde_json::Value| format!("change to {}", condition_text(key, &value));
+    let Ok(fault) = step.action.parse() else { return text!("fault-other", action = &step.action) };
+    let change = |key, value: serde_json::Value| {
+        text!("fault-change", condition = condition_text(key, &value))
+    };
     match fault {
-        Fault::KillLeader => "leader failure".to_owned(),
-        Fault::KillFollower => "follower failure".to_owned(),
-        Fault::KillDataHolder => "failure of a follower with a data shard".to_owned(),
-        Fault::KillBalancer => "load balancer failure".to_owned(),
-        Fault::Restart => "restart".to_owned(),
-        Fault::PauseLeader => "pause of the leader".to_owned(),
-        Fault::Resume => "end of the pause".to_owned(),
-        Fault::PartitionLeader => "partition that isolates the leader".to_owned(),
-        Fault::PartitionFollowers => "partition that isolates followers".to_owned(),
-        Fault::Heal => "network recovery".to_owned(),
+        Fault::KillLeader => text!("fault-kill-leader"),
+        Fault::KillFollower => text!("fault-kill-follower"),
+        Fault::KillDataHolder => text!("fault-kill-data-holder"),
+        Fault::KillBalancer => text!("fault-kill-balancer"),
+        Fault::Restart => text!("fault-restart"),
+        Fault::PauseLeader => text!("fault-pause-leader"),
+        Fault::Resume => text!("fault-resume"),
+        Fault::PartitionLeader => text!("fault-partition-leader"),
+        Fault::PartitionFollowers => text!("fault-partition-followers"),
+        Fault::Heal => text!("fault-heal"),
         Fault::Loss(percent) => change("loss_percent", percent.into()),
         Fault::Delay(ms) => change("delay_ms", ms.into()),
         Fault::Rate(mbit) => change("rate_mbit", mbit.into()),
         Fault::Size(bytes) => change("value_bytes", bytes.into()),
         Fault::Policy(policy, code) => {
-            format!("change to {}", terms::coded_system_name(policy.name(), &code.to_string()))
+            let system = terms::coded_system_name(policy.name(), &code.to_string());
+            text!("fault-change", condition = system)
         }
     }
 }
 
 /// The sentence of a caption, without its full stop; None without `steps`.
 pub fn caption(steps: &[FaultStep]) -> Option<String> {
-    let phrases: Vec<String> = steps.iter().map(|step| format!("the {}", timed(step))).collect();
-    (!steps.is_empty()).then(|| format!("each trial includes {}", listed(&phrases)))
+    let faults: Vec<String> = steps.iter().map(timed).collect();
+    (!steps.is_empty()).then(|| text!("fault-caption", faults = listed(&faults)))
 }
 
 /// A sentence for each fault that causes an outage or did not take place, and one for all others.
@@ -46,28 +49,33 @@ pub fn sentences(configurations: &Configurations<'_>) -> Vec<String> {
         let fault = timed(step);
         let effects = || systems.iter().flat_map(|(_, effects)| effects);
         if effects().all(|effect| effect.injected_count == 0) {
-            let refusal = effects().find_map(|effect| effect.refusal);
-            let reason = refusal.unwrap_or("the trials end before it");
-            sentences.push(format!("The {fault} did not take place, because {reason}."));
+            let reason = reason(effects().find_map(|effect| effect.refusal));
+            sentences.push(capitalised(&text!("fault-not-done", fault = fault, reason = reason)));
         } else if !effects().any(|effect| effect.is_measured) {
-            unmeasured.push(format!("the {fault}"));
+            unmeasured.push(fault);
         } else if effects().all(|effect| effect.injected_count > 0 && effect.outages_ms.is_empty())
         {
-            harmless.push(format!("the {fault}"));
+            harmless.push(fault);
         } else {
-            let clause =
-                |(name, effects): &(&str, Vec<_>)| format!("{name} {}", predicate(effects));
-            let clauses: Vec<String> = systems.iter().map(clause).collect();
-            sentences.push(format!("After the {fault}, {}.", joined(&clauses)));
+            let clauses: Vec<String> =
+                systems.iter().map(|(system, effects)| clause(system, effects)).collect();
+            sentences.push(text!("fault-effects", fault = fault, effects = listed(&clauses)));
         }
     }
     if !harmless.is_empty() {
-        sentences.push(format!("No system has an outage after {}.", harmless.join(" or ")));
+        sentences.push(text!("fault-harmless", faults = alternatives(&harmless)));
     }
     if !unmeasured.is_empty() {
-        sentences.push(format!("The outage after {} was not measured.", listed(&unmeasured)));
+        sentences.push(text!("fault-unmeasured", faults = listed(&unmeasured)));
     }
     sentences
+}
+
+/// Why a fault did not take place. Trials store their `refusal` as English words.
+fn reason(refusal: Option<&str>) -> String {
+    let Some(stored) = refusal else { return text!("fault-reason-the-trials-end-before-it") };
+    let id = format!("fault-reason-{}", stored.replace(' ', "-"));
+    language::find(&id, &[]).unwrap_or_else(|| stored.to_owned())
 }
 
 /// One fault, with its effect on each system under each set of conditions.
@@ -97,41 +105,30 @@ fn observed<'a>(configurations: &'a Configurations<'a>) -> Vec<Observed<'a>> {
 
 /// What a fault does to one system. Several `effects` are those under different conditions, whose
 /// medians give a range.
-fn predicate(effects: &[FaultEffect<'_>]) -> String {
+fn clause(system: &str, effects: &[FaultEffect<'_>]) -> String {
     let injected: usize = effects.iter().map(|effect| effect.injected_count).sum();
     if injected == 0 {
-        return "has no trial in which it took place".to_owned();
+        return text!("fault-no-trial", system = system);
     }
     let medians = || effects.iter().filter_map(FaultEffect::outage_ms);
     let Some((least, most)) = medians().reduce(f64::min).zip(medians().reduce(f64::max)) else {
-        return "has no outage".to_owned();
+        return text!("fault-no-outage", system = system);
     };
-    let [least, most] = [least, most].map(|ms| number_text(ms / 1e3));
-    let range = if least == most { least } else { format!("{least} to {most}") };
-    let mut text = format!("has an outage of {range} s");
-    if effects.iter().any(|effect| effect.is_unended) {
-        text += " or more (until the end of a trial)";
-    }
+    let [low, high] = [least, most].map(|ms| number_text(ms / 1e3));
     let affected: usize = effects.iter().map(|effect| effect.outages_ms.len()).sum();
-    if affected < injected {
-        text += &format!(" in {affected} of {injected} trials");
-    }
-    text
-}
-
-/// Joins independent clauses. Names of systems may have commas themselves.
-fn joined(clauses: &[String]) -> String {
-    let separator = if clauses.iter().any(|clause| clause.contains(',')) { "; " } else { ", " };
-    match clauses {
-        [rest @ .., last] if !rest.is_empty() => {
-            format!("{}{separator}and {last}", rest.join(separator))
-        }
-        _ => clauses.concat(),
-    }
+    let is_unended = effects.iter().any(|effect| effect.is_unended);
+    text!(
+        if is_unended { "fault-unended-outage" } else { "fault-outage" },
+        system = system,
+        seconds = if low == high { low } else { text!("range", low = low, high = high) },
+        affected = affected,
+        spared = injected - affected,
+        count = injected,
+    )
 }
 
 fn timed(step: &FaultStep) -> String {
-    format!("{} at {} s", name(step), step.at_ms as f64 / 1e3)
+    text!("fault-timed", fault = name(step), seconds = decimal(step.at_ms as f64 / 1e3))
 }
 
 #[cfg(test)]

@@ -34,7 +34,7 @@ fn fields(row: &Reproduction) -> Vec<Field> {
 
 fn ratio_and_verdict(claim: Option<&Decided>) -> [Field; 2] {
     let Some(claim) = claim else { return [Field::Empty, Field::Empty] };
-    [claim.ratio.map_or(Field::Empty, Field::Number), Field::plain(verdict_word(claim.outcome()))]
+    [claim.ratio.map_or(Field::Empty, Field::Number), Field::Text(verdict_word(claim.outcome()))]
 }
 
 fn tally_line(rows: &[Reproduction]) -> String {

@@ -4,6 +4,9 @@ answer-at-least = at least { $range }
 answer-at-most = at most { $range }
 # $what is the name of a metric.
 answer-median = median { $what }
+# Systems of several sizes inside a sentence.
+answer-family-craft = erasure coding
+answer-family-replicate = replication
 answer-served-load = highest sustained load
 # The next five name a point, as in "at this point".
 answer-this-point = this point
@@ -189,9 +192,304 @@ agreement-replicas = { $count } replicas
 agreement-coded = EC
 agreement-speedup = speedup over { $count }
 
+## The columns of the table of configurations, by their names in CSV. A terminal prefers the short
+## heading. Each may use $currency.
+
+configurations-configuration = system
+configurations-absent-nodes = node failures tolerated
+configurations-absent-nodes-short = tolerates
+configurations-absent-nodes-meaning = A cluster stays available with as many nodes down as it tolerates.
+configurations-lost-disks = disk failures survived
+configurations-lost-disks-meaning = Recovery from more disk failures than tolerated node failures requires 'distkv salvage', which may lose the most recent writes.
+configurations-disk-per-user-byte = storage overhead
+configurations-disk-per-user-byte-short = storage
+configurations-throughput-ops-per-s = ops/s
+configurations-throughput-within-percent = ± %
+configurations-throughput-within-percent-meaning = ± is how far the 95 % confidence interval extends above a throughput.
+configurations-p50-ms = p50 ms
+configurations-p99-ms = p99 ms
+configurations-cost-of-million = cost per 1M ops
+configurations-cost-of-million-short = { $currency }/1M ops
+configurations-cost-of-gb-month = cost per GB-month
+configurations-cost-of-gb-month-short = { $currency }/GB-month
+configurations-yearly-loss = annual loss probability
+configurations-yearly-loss-short = P(loss)/year
+configurations-beaten-by = dominated by
+configurations-beaten-by-meaning = A dominated row has no better mean than another under the same conditions, which may be due to chance.
+configurations-baseline = baseline
+configurations-link-use-percent = link utilisation %
+configurations-link-use-percent-meaning = The link utilisation is that of the busiest rate-limited link.
+configurations-limited-by = bottleneck
+configurations-least-get-ms = read min ms
+configurations-least-put-ms = write min ms
+configurations-kb-between-sites-per-op = inter-site kB/op
+configurations-service-survives-a-site = service survives
+configurations-service-survives-a-site-short = survives
+configurations-data-survives-a-site = data survives
+configurations-error-percent = errors %
+configurations-cpu-us-per-op = CPU µs/op
+configurations-written-bytes-per-op = written B/op
+configurations-sent-bytes-per-op = sent B/op
+configurations-peak-ops-per-s = peak ops/s
+configurations-peak-within-percent = peak ± %
+configurations-peak-clients = peak clients
+configurations-peak-limited-by = peak bottleneck
+configurations-passing-disk-per-user-byte = initial storage overhead
+configurations-bound-percent = % of bound
+configurations-bound-percent-short = % bound
+configurations-peak-bound-percent = peak % of bound
+configurations-peak-bound-percent-short = % bound
+configurations-gain = speedup
+configurations-gain-meaning = The speedup is the throughput relative to that of the baseline.
+configurations-peak-gain = peak speedup
+configurations-peak-gain-short = speedup
+configurations-speedup-same-route = speedup on same route
+configurations-peak-speedup-same-route = peak speedup on same route
+configurations-over-leader-writes = { $speedup } over baseline with leader writes
+# The first placeholder names an operation, and the second is p50 or p99.
+configurations-percentile = { $operation } { $percentile }
+configurations-percentile-ms = { $operation } { $percentile } ms
+configurations-read-modify-write = RMW
+
+## The cells of the table of configurations
+
+configurations-title = Configurations
+# It is left out if it equals the decimal mark.
+thousands-mark = ,
+configurations-marked = { $system } ({ $mark })
+configurations-above-bound = above bound
+configurations-no-prediction = no prediction
+configurations-limit-load-link = load generator's link
+configurations-limit-generator = load generator
+configurations-limit-records = record count
+configurations-limit-clients = client count
+# What survives the failure of a site.
+configurations-survives-data = data only
+configurations-survives-older-data = older data
+configurations-survives-older = older
+
 ## The notes of the table of configurations
 
-# $bottleneck is an adjective, such as "CPU-bound".
-note-peaks-bound = All peaks are { $bottleneck }.
-note-results-bound = All results are { $bottleneck }.
-note-bottlenecks-differ = The bottlenecks differ, and the table's files name each.
+# The bottleneck is an adjective, such as "CPU-bound".
+table-note-peaks-bound = All peaks are { $bottleneck }.
+table-note-results-bound = All results are { $bottleneck }.
+table-note-bottlenecks-differ = The bottlenecks differ, and the table's files name each.
+table-note-panel-bottleneck = Bottlenecks of { $panel }: { $bottleneck } for all systems.
+table-note-panel-bottlenecks = Bottlenecks of { $panel }: { $bottlenecks }.
+# One item of the bottlenecks above.
+table-note-bottleneck-of = { $bottleneck } for { $systems }
+table-note-tolerates = 'tolerates' counts node failures.
+table-note-p99 = A p99 requires 100 operations.
+table-note-simulated-p99 = A simulated p99 is outside the model's range.
+table-note-costs = Costs are in { $currency }. Prices: { $source }.
+table-note-disk-failures = The annual loss probability assumes independent disk failures, at an annual
+    failure rate of { $percent } %, and replacement within { $days } days.
+table-note-storage-after-load = The storage overhead counts the log records that remain after loading,
+    per user byte; overwrites need more space.
+table-note-storage-after-run = In a steady state and for other stores, the storage overhead is the
+    allocated space per user byte at the end of the run.
+table-note-storage-before-failures = Storage is measured before the nodes fail; later writes may need more.
+table-note-initial-storage = The initial storage overhead includes surplus shards, which nodes drop within seconds.
+table-note-simulated = These trials were simulated.
+table-note-partly-simulated = { $simulated } of { $count } rows were simulated.
+table-note-outside-model = Rows marked '{ $mark }' are outside the model's range.
+# $clients lists numbers, of which $most is the greatest.
+table-note-latency-clients = { $most ->
+    [1] Latencies are with 1 client.
+   *[other] Latencies are with { $clients } clients.
+}
+table-note-column-clients = { $most ->
+    [1] All columns but those of the peak are measured with 1 client.
+   *[other] All columns but those of the peak are measured with { $clients } clients.
+}
+table-note-references = Each speedup is relative to the baseline above it.
+table-note-reading-updates = In YCSB { $workloads }, the latency of a write includes reading the record.
+table-note-remarks = Remarks on the trials: { $remarks }.
+table-note-least-latency = 'min' is the lowest latency that the round-trip times allow.
+table-note-survives = 'survives' is about the failure of any one site.
+table-note-older = 'older' means that the most recent writes may be lost, and that the rest requires 'distkv salvage'.
+table-note-site-traffic = The inter-site traffic includes that of the clients.
+table-note-node-sites = The nodes are placed round-robin in { $sites }.
+table-note-leader-site = The leader is in { $sites }.
+table-note-client-sites = The clients are in { $sites }.
+table-note-failed-sites = The failed nodes are at the sites that follow the leader's in that list.
+table-note-round-trips = The round-trip times are from { $source }.
+
+## The table of costs
+
+costs-configuration = configuration
+costs-cpu = CPU (µs)
+costs-written = written (B)
+costs-sent = sent (B)
+costs-of-million = { $currency } per 1M ops
+costs-of-month = { $currency } per GB-month
+
+## The faults of a sweep
+
+fault-kill-leader = leader failure
+fault-kill-follower = follower failure
+fault-kill-data-holder = failure of a follower with a data shard
+fault-kill-balancer = load balancer failure
+fault-restart = restart
+fault-pause-leader = pause of the leader
+fault-resume = end of the pause
+fault-partition-leader = partition that isolates the leader
+fault-partition-followers = partition that isolates followers
+fault-heal = network recovery
+fault-change = change to { $condition }
+fault-other = event '{ $action }'
+# The sentences below name each fault so.
+fault-timed = the { $fault } at { $seconds } s
+# A clause of a caption.
+fault-caption = each trial includes { $faults }
+fault-harmless = No system has an outage after { $faults }.
+fault-unmeasured = The outage after { $faults } was not measured.
+fault-not-done = { $fault } did not take place, because { $reason }.
+fault-reason-the-trials-end-before-it = the trials end before it
+fault-reason-no-node-leads = no node leads
+fault-reason-no-node-runs = no node runs
+fault-reason-too-few-nodes-run = too few nodes run
+fault-reason-no-balancer-runs = no balancer runs
+fault-reason-there-is-no-balancer = there is no balancer
+# Its effects are a list of the four clauses below, with one for each system.
+fault-effects = After { $fault }, { $effects }.
+fault-no-trial = { $system } has no trial in which it took place
+fault-no-outage = { $system } has no outage
+fault-outage = { $spared ->
+    [0] { $system } has an outage of { $seconds } s
+   *[other] { $system } has an outage of { $seconds } s in { $affected } of { $count } trials
+}
+fault-unended-outage = { $spared ->
+    [0] { $system } has an outage of { $seconds } s or more (until the end of a trial)
+   *[other] { $system } has an outage of { $seconds } s or more (until the end of a trial) in { $affected } of { $count } trials
+}
+
+## Predictions and their verdicts
+
+verdict-holds = holds
+verdict-fails = fails
+verdict-undecided = undecided
+verdict-with-reason = { $verdict }: { $reason }
+verdict-with-bound = { $verdict }: { $share } of the analytical bound of { $bound }
+verdict-at-least = at least { $threshold }
+verdict-at-most = at most { $threshold }
+verdict-ratio = The ratio of { $prediction } is { $ratio }
+verdict-sentence = { $statement }.
+verdict-qualified-sentence = { $statement } ({ $qualifiers }).
+verdict-simulated = simulated
+verdict-remark-in-pairs = { $remark } in { $count } of { $pairs } pairs
+verdict-excluded-repeats = { $count } of { $repeats } repeats excluded
+verdict-one-pair = one pair
+verdict-no-interval = too few pairs
+verdict-nothing-completed = no ratio, because a trial completed no operation
+verdict-measured-zero = no ratio, because a trial measured 0
+verdict-no-results = no results
+verdict-too-few-pairs = too few pairs of trials
+verdict-too-few-trials = not enough trials
+verdict-covers-threshold = the simultaneous confidence interval includes the threshold
+verdict-near-threshold = near the threshold, and known to within { $percent } %
+verdict-needs-time = it needs about { $time } more
+verdict-column-prediction = prediction
+verdict-column-experiment = experiment
+verdict-column-threshold = threshold
+verdict-column-measured = measured
+verdict-column-interval = 95 % CI
+verdict-column-intervals = ratio (95 % CI; simultaneous CI)
+verdict-column-verdict = verdict
+verdict-column-pairs = pairs
+verdict-column-statement = statement
+verdict-column-remarks = remarks
+# The counts are a list of the three entries that follow these two.
+verdict-tally-predictions = Predictions: { $counts }.
+verdict-tally-checks = Sanity checks: { $counts }.
+verdict-count-held = { $count ->
+    [1] 1 holds
+   *[other] { $count } hold
+}
+verdict-count-failed = { $count ->
+    [1] 1 fails
+   *[other] { $count } fail
+}
+verdict-count-undecided = { $count ->
+    [1] 1 is undecided
+   *[other] { $count } are undecided
+}
+verdict-missing-predictions = { $count ->
+    [1] Not measured in this run: 1 prediction.
+   *[other] Not measured in this run: { $count } predictions.
+}
+verdict-missing-checks = { $count ->
+    [1] Not measured in this run: 1 sanity check.
+   *[other] Not measured in this run: { $count } sanity checks.
+}
+verdict-aside = Not part of this profile (select them with --only): { $names }.
+verdict-more-budget = To decide more predictions, continue with --budget { $budget }.
+
+## summary.md and the terminal's report
+
+report-further-questions = Further questions
+report-supplement-follows = Further questions, which the supplement answers:
+report-results = Results
+report-mixed = These results mix { $what }.
+report-details = Figures, method and predictions
+report-method = Method: { $method }.
+report-hypothesis = Hypothesis: { $hypothesis }
+report-problem = Note on { $problem }.
+report-costs = Cost per operation, summed over all nodes:
+report-prices = Prices: { $source }.
+report-precision = Precision of the figures
+report-column-figure = figure
+report-column-trials = per point
+report-column-median-interval = median interval
+report-column-widest-interval = widest interval
+report-statistics = Setup and statistics
+report-intervals = Tables give 95 % confidence intervals in brackets.
+report-loopback = Ratios measured on loopback, without a bandwidth limit, do not carry over to a cluster.
+report-simulated = { $simulated } of { $count } trials were simulated.
+
+## report.html
+
+page-title = DistKV results: { $run }
+page-stopped = Stopped: { $done } of { $planned } trials finished ({ $percent } %).
+page-in-progress = In progress: { $done } of { $planned } trials finished ({ $percent } %).
+page-trials = Trials
+page-resume = Run the same command to resume.
+page-more-trials = More trials are running for the undecided predictions.
+page-reload = Reload this page for newer results.
+page-contents = Contents
+page-answers = Answers
+page-summary = Summary
+page-questions = Questions
+page-setup = Setup
+page-checks = Sanity checks
+page-find = Find figures
+page-found = { $found } of { $count }
+page-dark = Dark
+page-light = Light
+page-invalid = Invalid trials
+page-no-invalid = None.
+page-cite = How to cite
+page-cite-advice = Cite the commit and state this run's setup, because the results depend on the hardware.
+page-checks-heading = Sanity checks of the harness
+page-no-checks = This run has none.
+page-enlarged = Enlarged figure
+page-previous = Previous
+page-next = Next
+page-close = Close
+page-values = Values of { $figure }
+page-enlarge = Enlarge
+page-enlarge-figure = Enlarge { $figure }
+page-simulated = simulated points
+page-single-trials = single trials
+page-figure-details = Method, data and command
+page-excluded = Excluded as invalid: { $trials }.
+# A comment after a command.
+page-draws = draws { $files }
+page-section-details = Method and predictions
+page-profile = profile { $profile }
+page-no-profile = The parameters match no single profile.
+page-simultaneous = These confidence intervals are simultaneous over all predictions, so they are wider than those in the figures.
+page-costs-heading = Costs of { $experiment }
+page-costs = Cost per operation, summed over all nodes (prices: { $source }):
+# A command follows.
+page-add-trials = To add trials, run:

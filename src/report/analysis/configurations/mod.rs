@@ -14,6 +14,7 @@ use crate::names::series_name;
 use crate::points::Point;
 use crate::trials::{ParameterList, peak_metric};
 use distkv_experiment::figure::FigureSpec;
+use distkv_experiment::language::in_english;
 use distkv_experiment::metric::Metric;
 use distkv_experiment::{DiskFailures, Experiment, Parameters};
 use std::collections::BTreeSet;
@@ -37,6 +38,8 @@ pub struct Row<'a> {
     pub point: &'a Point<'a>,
     /// The name of its system.
     pub name: String,
+    /// The same for programs.
+    pub english_name: String,
     pub system: ParameterList,
     pub conditions: ParameterList,
     /// Its baseline, which has leader writes if routes are compared.
@@ -135,6 +138,7 @@ impl<'a> Row<'a> {
         Self {
             point,
             name: series_name(&system, &point.trials),
+            english_name: in_english(|| series_name(&system, &point.trials)),
             system,
             conditions: select(point, condition_keys),
             baseline: None,

@@ -122,6 +122,22 @@ fn without_a_baseline_all_ratios_of_a_system_have_the_reference_that_it_names() 
 }
 
 #[test]
+fn a_simulation_has_no_contrast_between_backends() {
+    let text = "id = 'X'\nbaseline = 'rusty-erasure'\nrepeats = 1\nfixed.target = 'sim'\n\
+        axes.backend = ['rusty-erasure', 'reed-solomon-simd']\n[[figures]]\nid = 'f'\ntitle = 'T'\n\
+        x = 'value_bytes'\ny = 'throughput'\nseries = ['backend']";
+    let experiment = Experiment::parse("x.toml", text).unwrap();
+    let planned = experiment.trials(1).unwrap().into_iter();
+    let results: Vec<TrialResult> =
+        planned.map(|trial| sample("X", 0, trial.config, 900)).collect();
+    let figure = samples::figure(&experiment, &results);
+    let trials = Trial::from_results(&results);
+    let (analysis, table) = (FigureAnalysis::new(&figure), PointTable::new(&trials));
+    assert!(Contrasts::from_figure(&analysis.datasets[0], &table.of("X")).systems.is_empty());
+    assert!(from_rows(&experiment, &results).systems.is_empty());
+}
+
+#[test]
 fn an_open_loop_knows_which_systems_are_overloaded() {
     let mut sweep = LossSweep::with_fixed("offered_ops_per_s = 100", &[("craft", &[1.0])]);
     for result in sweep.results.iter_mut().filter(|result| result.trial.config.policy != "craft") {

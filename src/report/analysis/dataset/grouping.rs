@@ -5,6 +5,7 @@ use crate::figures::{Panel, Place, Plot, Row, Series};
 use crate::names::{system_name, with_given_parts};
 use crate::trials::ParameterList;
 use distkv_experiment::figure::PERCENTILE;
+use distkv_experiment::language::in_english;
 use distkv_experiment::{Parameter, Parameters};
 use std::collections::BTreeSet;
 
@@ -80,10 +81,12 @@ fn conditions(panel: &Panel, row: &Row) -> Option<Vec<Condition>> {
 /// The system with these `parameters`, which `series` shows.
 fn system(panel: &Panel, series: &Series, parameters: ParameterList) -> System {
     let differing = if parameters == series.parameters { None } else { Some(&parameters) };
-    let name =
-        system_name(&series.name, &series.parameters, differing, |key| panel.common_value(key));
-    let name = with_given_parts(&panel.style, name);
-    System { name, parameters, is_simulated: series.is_simulated() }
+    let named = |of_series: &str| {
+        system_name(of_series, &series.parameters, differing, |key| panel.common_value(key))
+    };
+    let name = with_given_parts(&panel.style, named(&series.name));
+    let english_name = in_english(|| named(&series.english_name));
+    System { name, english_name, parameters, is_simulated: series.is_simulated() }
 }
 
 /// Divides the parameters of `series` into those of its system, and its conditions.

@@ -9,7 +9,7 @@ mod grouping;
 use crate::comparisons::Weakness;
 use crate::figures::{Axis, Figure, Panel, Plot, Row, Series, Split};
 use crate::format::Bounded;
-use crate::names::{legend_name, parameter_text};
+use crate::names::{legend_name, parameter_text, refers_to};
 use crate::points::Point;
 use crate::trials::{ParameterList, matches, same};
 use distkv_experiment::figure::Adjusted;
@@ -51,6 +51,7 @@ pub enum Measure {
 pub struct System {
     /// The name for readers.
     pub name: String,
+    english_name: String,
     pub parameters: ParameterList,
     pub is_simulated: bool,
 }
@@ -236,13 +237,21 @@ impl<'a> Dataset<'a> {
         self.systems.iter().position(|system| system.is_named(name))
     }
 
-    /// True if no condition of the scenario contradicts the `wanted` values.
+    /// True if neither the scenario nor the setup contradicts the `wanted` values.
     pub fn is_at(&self, scenario: usize, wanted: &ParameterList) -> bool {
         wanted.iter().all(|(key, wanted)| {
             let mut conditions = self.scenarios[scenario].iter();
             let value = conditions.find_map(|condition| condition.value_of(key));
-            value.is_none_or(|value| matches(value, wanted))
+            value.or_else(|| self.common_value(key)).is_none_or(|value| matches(value, wanted))
         })
+    }
+
+    /// The value of a parameter that all its trials share, as far as the figure knows it.
+    fn common_value(&self, key: &str) -> Option<&'a Value> {
+        match self.panel {
+            Some(panel) => panel.common_value(key),
+            None => self.figure.common_value(key),
+        }
     }
 }
 
@@ -284,10 +293,12 @@ impl Observation<'_> {
 }
 
 impl System {
-    /// True if an experiment file may refer to it by `name`: as readers see it, or by its
-    /// parameters.
+    /// True if an experiment file may refer to it by `name`: as readers see it, in English, or by
+    /// its parameters.
     fn is_named(&self, name: &str) -> bool {
-        self.name == name || self.parameters.written() == name
+        self.name == name
+            || refers_to(name, &self.english_name)
+            || self.parameters.written() == name
     }
 }
 

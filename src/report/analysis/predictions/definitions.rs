@@ -5,6 +5,7 @@
 //! the harness and the code do what arithmetic or their design predicts.
 
 use distkv_experiment::Trial as PlannedTrial;
+use distkv_experiment::language::{in_english, resolve};
 use distkv_experiment::metric::Metric;
 use serde::{Deserialize, Serialize};
 use std::collections::BTreeMap;
@@ -167,6 +168,9 @@ fn parse(text: &str) -> Result<Claims, ParseError> {
         if claim.bound.is_some_and(|bound| bound.is_nan() || bound <= 0.0) {
             return Err(ParseError::BoundNotPositive { name: claim.name.clone() });
         }
+        // Stored predictions are English, whatever the language of the report.
+        let english = |answer: String| in_english(|| resolve(&answer)).replace("{ratio}", "{}");
+        claim.answer = claim.answer.take().map(english);
         if claim.answer.as_ref().is_some_and(|answer| !answer.contains("{}")) {
             return Err(ParseError::NoPlaceholder { name: claim.name.clone() });
         }

@@ -46,15 +46,19 @@ pub struct AmbiguousSelection {
 }
 
 impl Reason {
-    /// The reason that a stored phrase stands for in a row with this number of `pairs`. Any other
-    /// reason stays as it is.
-    pub fn recognised(&self, pairs: usize) -> Self {
+    /// The reason that a stored phrase stands for in a row with this number of `pairs` and this
+    /// `further_time`. Any other reason stays as it is.
+    pub fn recognised(&self, pairs: usize, further_time: Option<Duration>) -> Self {
         let Self::Stored(phrase) = self else { return self.clone() };
+        let percent = phrase.split(' ').find_map(|word| word.parse::<f64>().ok());
         let known = [
             Self::NothingCompleted,
             Self::MeasuredZero,
+            Self::NoResults,
             Self::TooFewPairs(pairs),
             Self::IntervalCoversThreshold,
+            Self::NearThreshold { precision: percent.unwrap_or_default() / 100.0 },
+            Self::NeedsMoreTime(further_time.unwrap_or_default()),
         ];
         let found = known.into_iter().find(|reason| reason.to_string() == *phrase);
         found.unwrap_or_else(|| self.clone())
@@ -92,8 +96,8 @@ mod tests {
     #[test]
     fn a_stored_phrase_is_recognised() {
         let stored = Reason::Stored(Reason::TooFewPairs(2).to_string());
-        assert_eq!(stored.recognised(2), Reason::TooFewPairs(2));
-        assert_eq!(stored.recognised(5), stored);
+        assert_eq!(stored.recognised(2, None), Reason::TooFewPairs(2));
+        assert_eq!(stored.recognised(5, None), stored);
     }
 
     #[test]

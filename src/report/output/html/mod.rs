@@ -9,16 +9,16 @@ use crate::analysis::predictions::Prediction;
 use crate::figures::{Figure, FigureError};
 use crate::format::table::Table;
 use crate::format::{escape, trials_text};
-use crate::model::{ExperimentReport, Report, Summary};
+use crate::model::{ExperimentReport, Report, Summary, Unfinished};
 use crate::render::plot::{InlineSvg, Theme};
 use crate::render::tables::data_table;
 use crate::text::caption::Caption;
 use crate::text::{environment, predictions, quality};
 use askama::Template;
 use askama::filters::Escaper;
-use distkv_experiment::Experiment;
 use distkv_experiment::atomic_file::write_generated;
 use distkv_experiment::figure::Width;
+use distkv_experiment::{Experiment, text};
 use std::collections::BTreeMap;
 use std::fmt;
 use std::path::{Path, PathBuf};
@@ -123,6 +123,16 @@ fn page(report: &Report<'_>, drawings: &Drawings<'_>, narrow: Option<&InlineSvg>
         sections,
     };
     page.to_string() + "\n"
+}
+
+/// How far an unfinished run has come.
+fn progress(state: &Unfinished) -> String {
+    text!(
+        if state.stopped { "page-stopped" } else { "page-in-progress" },
+        done = state.done,
+        planned = state.planned,
+        percent = 100 * state.done / state.planned.max(1),
+    )
 }
 
 impl<'a> Section<'a> {

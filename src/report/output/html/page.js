@@ -2,6 +2,8 @@
 const all = (what, within = document) => [...within.querySelectorAll(what)];
 const byId = (id) => document.getElementById(id);
 const figures = all("figure");
+// The headings of the columns that name a point, which a tooltip omits.
+const nameHeads = Object.values(document.querySelector("main").dataset);
 
 // The points of a figure are the rows of its table, at the positions that its drawing records.
 function pointsOf(figure) {
@@ -13,7 +15,7 @@ function pointsOf(figure) {
     const [x, y, series] = at.split(",");
     const say = () => [...rows[row].cells].map((cell, column) => [heads[column], cell.textContent.trim()])
       .filter(([, text]) => text && text !== "-")
-      .map(([head, text]) => (["series", "bar"].includes(head) ? text : `${head}: ${text}`)).join("\n");
+      .map(([head, text]) => (nameHeads.includes(head) ? text : `${head}: ${text}`)).join("\n");
     return { x: +x, y: +y, isOn: isOn(series), say };
   });
 }
@@ -127,7 +129,7 @@ function choose() {
   }
   document.body.classList.toggle("filtered", words.length > 0);
   const left = figures.filter((figure) => !figure.classList.contains("out")).length;
-  byId("found").textContent = words.length ? `${left} of ${figures.length}` : "";
+  byId("found").textContent = words.length ? byId("found").dataset.text.replace("#", left) : "";
 }
 filter.addEventListener("input", choose);
 
@@ -143,7 +145,7 @@ window.addEventListener("hashchange", () => {
 const theme = byId("theme");
 const system = matchMedia("(prefers-color-scheme: dark)");
 const isDark = () => (document.documentElement.dataset.theme ?? (system.matches ? "dark" : "light")) === "dark";
-const offer = () => { theme.textContent = isDark() ? "Light" : "Dark"; };
+const offer = () => { theme.textContent = isDark() ? theme.dataset.light : theme.dataset.dark; };
 theme.addEventListener("click", () => { document.documentElement.dataset.theme = isDark() ? "light" : "dark"; offer(); });
 system.addEventListener("change", offer);
 offer();

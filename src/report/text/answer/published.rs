@@ -44,7 +44,7 @@ pub(super) fn thesis(figures: &[&Figure], points: &[&Point<'_>]) -> Option<Draft
         ));
     }
     let headings = [
-        text!("thesis-column-finding", thesis = marks::thesis()),
+        text!("thesis-column-finding", thesis = text!("thesis-name")),
         text!("thesis-column-reproduced"),
         text!("thesis-column-agreeing"),
         text!("thesis-column-our-ratio"),

@@ -237,5 +237,5 @@ fn short_baseline_name(dataset: &Dataset<'_>) -> String {
     if dataset.has_several_baselines() {
         return text!("answer-baseline");
     }
-    dataset.baseline_name().to_owned()
+    dataset.baseline_name()
 }

@@ -115,6 +115,31 @@ fn every_finding_that_applies_stands_between_the_answer_and_the_caveat() {
 }
 
 #[test]
+fn general_sentences_name_their_systems_and_conditions_after_any_change() {
+    let block = "of = 'policy=craft'\nover = 'policy=replicate'\nat.loss_percent = 'highest'\n\
+                 otherwise = '{over} trails {of} at {at}.'";
+    let mut written = answer_and_caveat(block, "of = 'policy=chain'\notherwise = 'Absent.'");
+    written.findings = written.answers.clone();
+    let mut sweep = LossSweep::new(&[("craft", &[2.0, 3.0])]);
+    sweep.experiment.is_section = true;
+    sweep.experiment.overridden = vec!["clients=1".to_owned()];
+    let answer = sweep_answer(&sweep, Some(&written));
+    assert_eq!(answer.sentences, ["Five-way replication trails EC 3+2 at 1 % packet loss."]);
+    assert!(answer.notes.is_empty(), "{answer:?}");
+}
+
+#[test]
+fn a_paper_gets_the_limits_of_the_trials_without_the_advice() {
+    let bounded = sweep_answer(&with_limited_peaks(2.0, &["craft"]), None);
+    assert_eq!(bounded.for_print()[1..], ["Some peaks are only lower bounds (\u{2265})."]);
+    let simulated = LossSweep::with_fixed("target = 'sim'", &[("craft", &[2.0])]);
+    assert_eq!(sweep_answer(&simulated, None).for_print()[1..], ["Results are simulated."]);
+    let noisy = sweep_answer(&LossSweep::noisy(&[("craft", &[1.4])]), None);
+    assert!(noisy.sentences[1].contains("--budget"), "{noisy:?}");
+    assert_eq!(noisy.for_print(), noisy.sentences[..1]);
+}
+
+#[test]
 fn an_extreme_ratio_is_marked_if_it_is_within_the_noise() {
     let written =
         answer_and_caveat("otherwise = 'From {lowest}x to {highest}x.'", "figure = 'absent'");

@@ -1,13 +1,15 @@
 //! The columns of the table of configurations, each defined once, in the order of the files.
 //!
-//! A definition gives the column's name in CSV and JSON, its heading and the field of a row. The
-//! methods of [`ColumnDefinition`] add when people see it, its notes, and its place and priority in
-//! a terminal. Priorities are ten apart, so that a new column fits between any two.
+//! A definition gives the column's name in CSV and JSON, and the field of a row. The catalogue has its
+//! headings and its meaning under that name. The methods of [`ColumnDefinition`] add when people see
+//! it, further notes, and its place and priority in a terminal. Priorities are ten apart, so that a
+//! new column fits between any two.
 
 use super::definition::{ColumnDefinition, Section, Topic};
 use super::{fields, notes};
 use crate::analysis::configurations::{Configurations, DataSurvival, Row, Sites};
 use crate::analysis::costs::Prices;
+use crate::comparisons::Ratio;
 use crate::format::Bounded;
 use crate::format::table::Field;
 use crate::names::{parameter_text, shown_value};
@@ -15,7 +17,7 @@ use crate::points::Point;
 use crate::trials::{ParameterList, peak_metric};
 use distkv_experiment::metric::Metric;
 use distkv_experiment::quantity::{GET, LINK_USE_SHARE, OPERATION_KINDS, PUT, RMW, SCAN};
-use distkv_experiment::{DiskFailures, Parameter};
+use distkv_experiment::{DiskFailures, Parameter, language, text};
 use serde_json::Value;
 
 /// The rows of a table, and the facts about them that its columns depend on.
@@ -80,20 +82,18 @@ impl<'a> Columns<'a> {
         let short_name =
             |row: &Row<'_>| Field::Text(fields::marked(&row.short_name, row, self.compares_peaks));
         columns.push(
-            self.column("configuration", "system", |row| {
-                fields::configuration(row, self.compares_peaks)
-            })
-            .notes(Topic::Simulation, notes::simulated_rows(configurations))
-            .notes(Topic::Simulation, notes::outside_model(configurations))
-            .notes(Topic::Sites, notes::sites(configurations))
-            .notes(Topic::Trials, notes::reading_updates(configurations))
-            .notes(Topic::Trials, notes::remarks(configurations))
-            .terminal(Section::System, "system")
-            .terminal_fields(self.fields(short_name))
-            .terminal_notes(Topic::Bottleneck, notes::common_bottleneck(configurations))
-            .terminal_notes(Topic::Bottleneck, notes::differing_bottlenecks(configurations))
-            .terminal_notes(Topic::Simulation, notes::outside_model(configurations))
-            .terminal_notes(Topic::Sites, notes::sites(configurations)),
+            self.column("configuration", |row| fields::configuration(row, self.compares_peaks))
+                .notes(Topic::Simulation, notes::simulated_rows(configurations))
+                .notes(Topic::Simulation, notes::outside_model(configurations))
+                .notes(Topic::Sites, notes::sites(configurations))
+                .notes(Topic::Trials, notes::reading_updates(configurations))
+                .notes(Topic::Trials, notes::remarks(configurations))
+                .terminal(Section::System)
+                .terminal_fields(self.fields(short_name))
+                .terminal_notes(Topic::Bottleneck, notes::common_bottleneck(configurations))
+                .terminal_notes(Topic::Bottleneck, notes::differing_bottlenecks(configurations))
+                .terminal_notes(Topic::Simulation, notes::outside_model(configurations))
+                .terminal_notes(Topic::Sites, notes::sites(configurations)),
         );
         for key in &configurations.system_keys {
             columns.push(self.parameter(key, |row| &row.system).shown_if(false));
@@ -106,55 +106,46 @@ impl<'a> Columns<'a> {
         let rows = &self.configurations.rows;
         let differ_in_tolerance = rows.iter().any(|row| tolerated(row) != tolerated(&rows[0]));
         vec![
-            self.number("absent_nodes", "node failures tolerated", |row| {
-                tolerated(row).map(f64::from)
-            })
-            .meaning("A cluster stays available with as many nodes down as it tolerates.")
-            .terminal_if(differ_in_tolerance, Section::Redundancy, "tolerates")
-            .terminal_notes(Topic::Meaning, ["'tolerates' counts node failures.".to_owned()])
-            .priority(140),
-            self.number("lost_disks", "disk failures survived", |row| {
-                row.scores.survived_disk_failures.map(f64::from)
-            })
-            .meaning(
-                "Recovery from more disk failures than tolerated node failures requires 'distkv \
-                 salvage', which may lose the most recent writes.",
-            ),
-            self.overhead("disk_per_user_byte", "storage overhead", |row| {
-                row.scores.storage_overhead
-            })
-            .note(Topic::Meaning, notes::storage_bases(self.configurations))
-            .notes(Topic::Failures, notes::storage_before_failures(self.configurations))
-            .terminal_notes(Topic::Failures, notes::storage_before_failures(self.configurations))
-            .terminal(Section::Redundancy, "storage")
-            .priority(300),
+            self.number("absent_nodes", |row| tolerated(row).map(f64::from))
+                .terminal_if(differ_in_tolerance, Section::Redundancy)
+                .terminal_notes(Topic::Meaning, [text!("table-note-tolerates")])
+                .priority(140),
+            self.number("lost_disks", |row| row.scores.survived_disk_failures.map(f64::from)),
+            self.overhead("disk_per_user_byte", |row| row.scores.storage_overhead)
+                .note(Topic::Meaning, notes::storage_bases(self.configurations))
+                .notes(Topic::Failures, notes::storage_before_failures(self.configurations))
+                .terminal_notes(
+                    Topic::Failures,
+                    notes::storage_before_failures(self.configurations),
+                )
+                .terminal(Section::Redundancy)
+                .priority(300),
         ]
     }
 
     fn performance(&self) -> Vec<ColumnDefinition> {
         vec![
-            self.number("throughput_ops_per_s", "ops/s", |row| row.scores.ops_per_s)
-                .terminal_if(!self.compares_peaks, Section::Throughput, "ops/s")
+            self.number("throughput_ops_per_s", |row| row.scores.ops_per_s)
+                .terminal_if(!self.compares_peaks, Section::Throughput)
                 .terminal_fields(self.fields(|row| {
                     let throughput = row.point.throughput();
                     throughput.map_or(Field::Empty, |found| fields::throughput(found, false))
                 })),
-            self.number("throughput_within_percent", "\u{b1} %", |row| {
+            self.number("throughput_within_percent", |row| {
                 fields::margin_percent(row.point.throughput()?)
-            })
-            .meaning("\u{b1} is how far the 95 % confidence interval extends above a throughput."),
-            self.number("p50_ms", "p50 ms", |row| row.scores.p50_ms)
-                .terminal_if(!self.has_sites, Section::Latency, "p50 ms")
+            }),
+            self.number("p50_ms", |row| row.scores.p50_ms)
+                .terminal_if(!self.has_sites, Section::Latency)
                 .terminal_notes(Topic::Phase, self.clients_of_latencies())
                 .priority(310),
-            self.number("p99_ms", "p99 ms", |row| row.scores.p99_ms)
-                .note(Topic::Assumptions, "A p99 requires 100 operations.")
+            self.number("p99_ms", |row| row.scores.p99_ms)
+                .note(Topic::Assumptions, text!("table-note-p99"))
                 .note_if(
                     self.any(|point| point.is_simulated()),
                     Topic::Simulation,
-                    "A simulated p99 is outside the model's range.",
+                    text!("table-note-simulated-p99"),
                 )
-                .terminal(Section::Latency, "p99 ms")
+                .terminal(Section::Latency)
                 .priority(200),
         ]
     }
@@ -164,20 +155,21 @@ impl<'a> Columns<'a> {
         let has_custom_prices = Prices::built_in().is_ok_and(|built_in| built_in != *self.prices);
         let has_custom_disks = self.disks != DiskFailures::default();
         vec![
-            self.number("cost_of_million", "cost per 1M ops", |row| row.scores.price_of_million)
-                .note(Topic::Assumptions, format!("Costs are in {currency}. Prices: {source}."))
-                .terminal_if(has_custom_prices, Section::Other, &format!("{currency}/1M ops"))
+            self.number("cost_of_million", |row| row.scores.price_of_million)
+                .note(
+                    Topic::Assumptions,
+                    text!("table-note-costs", currency = currency, source = source),
+                )
+                .terminal_if(has_custom_prices, Section::Other)
                 .priority(30)
                 .requested_if(true),
-            self.number("cost_of_gb_month", "cost per GB-month", |row| {
-                row.scores.price_of_gb_month
-            })
-            .terminal_if(has_custom_prices, Section::Other, &format!("{currency}/GB-month"))
-            .priority(10)
-            .requested_if(true),
-            self.number("yearly_loss", "annual loss probability", |row| row.scores.yearly_loss)
+            self.number("cost_of_gb_month", |row| row.scores.price_of_gb_month)
+                .terminal_if(has_custom_prices, Section::Other)
+                .priority(10)
+                .requested_if(true),
+            self.number("yearly_loss", |row| row.scores.yearly_loss)
                 .note(Topic::Assumptions, notes::disk_failures(self.disks))
-                .terminal_if(has_custom_disks, Section::Other, "P(loss)/year")
+                .terminal_if(has_custom_disks, Section::Other)
                 .terminal_notes(Topic::Assumptions, [notes::disk_failures(self.disks)])
                 .priority(40)
                 .requested_if(true),
@@ -186,40 +178,32 @@ impl<'a> Columns<'a> {
 
     fn comparison(&self) -> Vec<ColumnDefinition> {
         let rows = &self.configurations.rows;
-        let name = |index: Option<usize>| {
-            index.map_or(Field::Empty, |index| Field::plain(&rows[index].name))
-        };
+        let name =
+            |index: Option<usize>| index.map_or(Field::Empty, |index| fields::name(&rows[index]));
         // Under an offered load, throughputs differ only by chance until a system is overloaded.
         let has_closed_loop = self.any(|point| point.parameters().offered_ops_per_s <= 0.0);
         vec![
-            self.number("trials", "", |row| Some(row.point.trials.len() as f64)),
-            self.column("beaten_by", "dominated by", |row| name(row.dominated_by)).meaning(
-                "A dominated row has no better mean than another under the same conditions, which \
-                 may be due to chance.",
-            ),
-            self.column("gain", &self.speedup_heading("speedup"), |row| {
-                fields::speedup(row.speedup)
-            })
-            .meaning("The speedup is the throughput relative to that of the baseline.")
-            .terminal_if(!self.compares_peaks && has_closed_loop, Section::Speedup, "speedup")
-            .terminal_fields(self.speedups(&Metric::Throughput))
-            .terminal_notes(Topic::Meaning, notes::references(self.configurations)),
-            self.column("baseline", "baseline", |row| name(row.speedup.and(row.baseline))),
+            self.number("trials", |row| Some(row.point.trials.len() as f64)),
+            self.column("beaten_by", |row| name(row.dominated_by)),
+            self.speedup("gain", |row| row.speedup)
+                .terminal_if(!self.compares_peaks && has_closed_loop, Section::Speedup)
+                .terminal_fields(self.speedups(&Metric::Throughput))
+                .terminal_notes(Topic::Meaning, notes::references(self.configurations)),
+            self.column("baseline", |row| name(row.speedup.and(row.baseline))),
         ]
     }
 
     fn circumstances(&self) -> Vec<ColumnDefinition> {
         vec![
-            self.number("link_use_percent", "link utilisation %", |row| {
+            self.number("link_use_percent", |row| {
                 let share = row.point.estimate(&Metric::Quantity(LINK_USE_SHARE.to_owned()))?;
                 Some((100.0 * share.value()).round())
-            })
-            .meaning("The link utilisation is that of the busiest rate-limited link."),
-            self.column("limited_by", "bottleneck", |row| fields::bottleneck(row.point.notes())),
-            self.column("source", "", |row| {
+            }),
+            self.column("limited_by", |row| fields::bottleneck(row.point.notes())),
+            self.column("source", |row| {
                 Field::plain(if row.point.is_simulated() { "simulated" } else { "measured" })
             }),
-            self.column("notes", "", fields::notes),
+            self.column("notes", fields::notes),
         ]
     }
 
@@ -227,9 +211,8 @@ impl<'a> Columns<'a> {
         let are_shown = self.is_mixed || self.has_sites;
         let mut columns = vec![self.p50(GET, are_shown).priority(150).requested_if(self.has_sites)];
         if self.has_sites {
-            columns.push(self.site_column("least_get_ms", "read min ms", |sites| {
-                fields::exact(sites.least_get_ms)
-            }));
+            columns
+                .push(self.site_column("least_get_ms", |sites| fields::exact(sites.least_get_ms)));
         }
         columns.push(self.p99(GET).shown_if(are_shown));
         columns.push(
@@ -239,16 +222,14 @@ impl<'a> Columns<'a> {
                 .requested_if(self.has_sites),
         );
         if self.has_sites {
-            let meaning = "'min' is the lowest latency that the round-trip times allow.";
+            let meaning = text!("table-note-least-latency");
             columns.push(
-                self.site_column("least_put_ms", "write min ms", |sites| {
-                    fields::exact(sites.least_put_ms)
-                })
-                .note(Topic::Sites, meaning)
-                .terminal(Section::Latency, "write min ms")
-                .terminal_notes(Topic::Meaning, [meaning.to_owned()])
-                .priority(120)
-                .requested_if(true),
+                self.site_column("least_put_ms", |sites| fields::exact(sites.least_put_ms))
+                    .note(Topic::Sites, &meaning)
+                    .terminal(Section::Latency)
+                    .terminal_notes(Topic::Meaning, [meaning])
+                    .priority(120)
+                    .requested_if(true),
             );
         }
         columns.push(self.p99(PUT).shown_if(are_shown));
@@ -260,34 +241,30 @@ impl<'a> Columns<'a> {
         if !self.has_sites {
             return Vec::new();
         }
-        let meaning = "'survives' is about the failure of any one site.".to_owned();
+        let meaning = text!("table-note-survives");
         vec![
-            self.site_column("kb_between_sites_per_op", "inter-site kB/op", |sites| {
+            self.site_column("kb_between_sites_per_op", |sites| {
                 let bytes = sites.bytes_between_sites_per_op;
                 bytes.map_or(Field::Empty, |bytes| Field::Number(bytes / 1e3))
             })
-            .note(Topic::Sites, "The inter-site traffic includes that of the clients."),
-            self.site_column("service_survives_a_site", "service survives", |sites| {
-                Field::plain(if sites.service_survives { "yes" } else { "no" })
+            .note(Topic::Sites, text!("table-note-site-traffic")),
+            self.site_column("service_survives_a_site", |sites| {
+                fields::word(if sites.service_survives { "cell-yes" } else { "cell-no" })
             })
             .note(Topic::Sites, &meaning)
-            .terminal(Section::Other, "survives")
+            .terminal(Section::Other)
             .terminal_fields(
                 self.fields(|row| row.sites.map_or(Field::Empty, fields::site_survival)),
             )
             .terminal_notes(Topic::Meaning, [meaning]),
-            self.site_column("data_survives_a_site", "data survives", |sites| {
-                Field::plain(match sites.data_survival {
-                    DataSurvival::Complete => "yes",
-                    DataSurvival::OlderValues => "older",
-                    DataSurvival::Lost => "no",
+            self.site_column("data_survives_a_site", |sites| {
+                fields::word(match sites.data_survival {
+                    DataSurvival::Complete => "cell-yes",
+                    DataSurvival::OlderValues => "configurations-survives-older",
+                    DataSurvival::Lost => "cell-no",
                 })
             })
-            .note(
-                Topic::Sites,
-                "'older' means that the most recent writes may be lost, and that the rest requires \
-                 'distkv salvage'.",
-            ),
+            .note(Topic::Sites, text!("table-note-older")),
         ]
     }
 
@@ -305,64 +282,58 @@ impl<'a> Columns<'a> {
     fn reported_resources(&self) -> Vec<ColumnDefinition> {
         let has_program = self.any(|point| point.parameters().own_store_name().is_some());
         vec![
-            self.number("error_percent", "errors %", |row| {
+            self.number("error_percent", |row| {
                 Some(row.point.estimate(&Metric::ErrorShare)?.value())
             })
             .shown_if(has_program)
-            .terminal_if(has_program, Section::Other, "errors %")
+            .terminal_if(has_program, Section::Other)
             .priority(320),
-            self.number("cpu_us_per_op", "CPU \u{b5}s/op", |row| Some(row.point.cost()?.cpu_us))
+            self.number("cpu_us_per_op", |row| Some(row.point.cost()?.cpu_us))
                 .shown_if(has_program)
-                .terminal_if(has_program, Section::Other, "CPU \u{b5}s/op")
+                .terminal_if(has_program, Section::Other)
                 .priority(80),
-            self.number("written_bytes_per_op", "written B/op", |row| {
-                Some(row.point.cost()?.written_bytes)
-            })
-            .shown_if(has_program),
-            self.number("sent_bytes_per_op", "sent B/op", |row| row.point.cost()?.sent_bytes)
+            self.number("written_bytes_per_op", |row| Some(row.point.cost()?.written_bytes))
+                .shown_if(has_program),
+            self.number("sent_bytes_per_op", |row| row.point.cost()?.sent_bytes)
                 .shown_if(has_program),
         ]
     }
 
     /// The peak, and the storage overhead before surplus shards are dropped.
     fn peak(&self) -> Vec<ColumnDefinition> {
-        let clients = notes::clients(self.configurations);
         vec![
-            self.column("peak_ops_per_s", "peak ops/s", |row| {
+            self.column("peak_ops_per_s", |row| {
                 let bounded = Bounded::new(row.scores.is_peak_lower_bound, false);
                 Field::measured(row.scores.peak_ops_per_s).bounded(bounded)
             })
             .note_if(
                 self.any(|point| point.peak().is_some()),
                 Topic::Phase,
-                format!("All columns but those of the peak are measured with {clients}."),
+                notes::clients("table-note-column-clients", self.configurations),
             )
-            .terminal_if(self.compares_peaks, Section::Throughput, "peak ops/s")
+            .terminal_if(self.compares_peaks, Section::Throughput)
             .terminal_fields(self.fields(|row| match row.point.peak() {
                 Some(peak) => fields::throughput(peak.throughput, peak.is_lower_bound),
                 None => Field::Empty,
             })),
-            self.number("peak_within_percent", "peak \u{b1} %", |row| {
+            self.number("peak_within_percent", |row| {
                 fields::margin_percent(row.point.peak()?.throughput)
             }),
-            self.column("peak_gain", &self.speedup_heading("peak speedup"), |row| {
-                fields::speedup(row.peak_speedup)
-            })
-            .terminal_if(self.compares_peaks, Section::Speedup, "speedup")
-            .terminal_fields(self.speedups(&peak_metric()))
-            .terminal_notes(Topic::Meaning, notes::references(self.configurations)),
-            self.number("peak_clients", "peak clients", |row| row.point.peak()?.clients),
-            self.column("peak_limited_by", "peak bottleneck", |row| {
+            self.speedup("peak_gain", |row| row.peak_speedup)
+                .terminal_if(self.compares_peaks, Section::Speedup)
+                .terminal_fields(self.speedups(&peak_metric()))
+                .terminal_notes(Topic::Meaning, notes::references(self.configurations)),
+            self.number("peak_clients", |row| row.point.peak()?.clients),
+            self.column("peak_limited_by", |row| {
                 row.point.peak().map_or(Field::Empty, fields::peak_limit)
             }),
-            self.overhead("passing_disk_per_user_byte", "initial storage overhead", |row| {
+            self.overhead("passing_disk_per_user_byte", |row| {
                 Some(row.point.storage().transient_overhead?.value())
             })
             .note_if(
                 self.any(|point| point.storage().transient_overhead.is_some()),
                 Topic::Phase,
-                "The initial storage overhead includes surplus shards, which nodes drop within \
-                 seconds.",
+                text!("table-note-initial-storage"),
             ),
             self.flag("peak_is_lower_bound", |row| Some(row.point.peak()?.is_lower_bound)),
             self.flag("peak_gain_is_upper_bound", |row| {
@@ -373,26 +344,21 @@ impl<'a> Columns<'a> {
 
     /// The throughput beside its bound and its prediction.
     fn model(&self) -> Vec<ColumnDefinition> {
-        let share = |name, heading, is_main: bool, share: fn(&Point<'_>) -> Option<f64>| {
+        let share = |name, is_main: bool, share: fn(&Point<'_>) -> Option<f64>| {
             let percent = |row: &Row<'_>| share(row.point).map(|share| (100.0 * share).round());
-            self.column(name, heading, |row| fields::exact(percent(row))).terminal_if(
-                is_main,
-                Section::Throughput,
-                "% bound",
-            )
+            self.column(name, |row| fields::exact(percent(row)))
+                .terminal_if(is_main, Section::Throughput)
         };
         // Under an offered load, the share only repeats that load.
         let is_closed = self.any(|point| point.parameters().offered_ops_per_s <= 0.0);
         vec![
-            share("bound_percent", "% of bound", !self.compares_peaks && is_closed, |point| {
-                point.bound_share()
-            })
-            .priority(210),
-            share("peak_bound_percent", "peak % of bound", self.compares_peaks, |point| {
+            share("bound_percent", !self.compares_peaks && is_closed, |point| point.bound_share())
+                .priority(210),
+            share("peak_bound_percent", self.compares_peaks, |point| {
                 point.at_peak()?.bound_share()
             })
             .priority(220),
-            self.number("predicted_ops_per_s", "", |row| row.point.prediction()?.ops_per_s),
+            self.number("predicted_ops_per_s", |row| row.point.prediction()?.ops_per_s),
         ]
     }
 
@@ -401,27 +367,28 @@ impl<'a> Columns<'a> {
         if !self.compares_routes {
             return Vec::new();
         }
-        let column = |name, heading, metric: Metric| {
-            self.column(name, heading, |row| {
+        let column = |name, metric: Metric| {
+            self.column(name, |row| {
                 fields::speedup(self.configurations.ratio_to_reference(row, &metric))
             })
         };
         vec![
-            column("speedup_same_route", "speedup on same route", Metric::Throughput),
-            column("peak_speedup_same_route", "peak speedup on same route", peak_metric()),
+            column("speedup_same_route", Metric::Throughput),
+            column("peak_speedup_same_route", peak_metric()),
         ]
     }
 }
 
-/// The kinds of column. One with an empty heading is for programs alone.
+/// The kinds of column. One without a heading in the catalogue is for programs alone.
 impl<'a> Columns<'a> {
-    fn column(
-        &self,
-        name: &str,
-        heading: &str,
-        field: impl Fn(&'a Row<'a>) -> Field,
-    ) -> ColumnDefinition {
-        ColumnDefinition::new(name, heading, self.fields(field))
+    fn column(&self, name: &str, field: impl Fn(&'a Row<'a>) -> Field) -> ColumnDefinition {
+        let entry = |suffix: &str| {
+            let id = format!("configurations-{}{suffix}", name.replace('_', "-"));
+            language::find(&id, &[("currency", self.prices.currency.as_str().into())])
+        };
+        ColumnDefinition::new(name, &entry("").unwrap_or_default(), self.fields(field))
+            .short_heading(entry("-short"))
+            .notes(Topic::Meaning, entry("-meaning"))
     }
 
     fn fields(&self, field: impl Fn(&'a Row<'a>) -> Field) -> Vec<Field> {
@@ -437,26 +404,16 @@ impl<'a> Columns<'a> {
     }
 
     fn clients_of_latencies(&self) -> Option<String> {
-        let clients = notes::clients(self.configurations);
-        self.compares_peaks.then(|| format!("Latencies are with {clients}."))
+        self.compares_peaks
+            .then(|| notes::clients("table-note-latency-clients", self.configurations))
     }
 
-    fn number(
-        &self,
-        name: &str,
-        heading: &str,
-        number: impl Fn(&Row<'_>) -> Option<f64>,
-    ) -> ColumnDefinition {
-        self.column(name, heading, |row| Field::measured(number(row)))
+    fn number(&self, name: &str, number: impl Fn(&Row<'_>) -> Option<f64>) -> ColumnDefinition {
+        self.column(name, |row| Field::measured(number(row)))
     }
 
-    fn overhead(
-        &self,
-        name: &str,
-        heading: &str,
-        overhead: impl Fn(&Row<'_>) -> Option<f64>,
-    ) -> ColumnDefinition {
-        self.column(name, heading, |row| match overhead(row) {
+    fn overhead(&self, name: &str, overhead: impl Fn(&Row<'_>) -> Option<f64>) -> ColumnDefinition {
+        self.column(name, |row| match overhead(row) {
             Some(factor) if factor.is_finite() => fields::factor(factor, Bounded::Exact),
             Some(_) | None => Field::Empty,
         })
@@ -464,7 +421,7 @@ impl<'a> Columns<'a> {
 
     /// A Boolean for programs alone.
     fn flag(&self, name: &str, flag: impl Fn(&Row<'_>) -> Option<bool>) -> ColumnDefinition {
-        self.column(name, "", |row| {
+        self.column(name, |row| {
             flag(row).map_or(Field::Empty, |flag| Field::Named(flag.into(), String::new()))
         })
     }
@@ -480,45 +437,52 @@ impl<'a> Columns<'a> {
             points.filter_map(|point| point.values().get(key)).cloned().collect();
         let heading = condition_heading(key);
         let is_of_scenario = self.configurations.scenario_keys.iter().any(|other| other == key);
-        self.column(key, &heading, |row| {
+        let fields = self.fields(|row| {
             let value = parameters(row).get(key).unwrap_or(&Value::Null);
             Field::Named(value.clone(), parameter_text(key, &shown_value(key, value, &values)))
-        })
-        .terminal_if(is_of_scenario, Section::Scenario, &heading)
+        });
+        ColumnDefinition::new(key, &heading, fields).terminal_if(is_of_scenario, Section::Scenario)
     }
 
-    /// With sites, a terminal has no other column that gives the unit.
-    fn latency_heading(&self, kind: &str, statistic: &str) -> String {
-        let heading = fields::operation_heading(kind, statistic);
-        if self.has_sites { format!("{heading} ms") } else { heading }
-    }
-
-    fn speedup_heading(&self, speedup: &str) -> String {
-        let baseline = if self.compares_routes { " over baseline with leader writes" } else { "" };
-        format!("{speedup}{baseline}")
+    fn speedup(&self, name: &str, speedup: impl Fn(&Row<'_>) -> Option<Ratio>) -> ColumnDefinition {
+        let mut definition = self.column(name, |row| fields::speedup(speedup(row)));
+        if self.compares_routes {
+            let heading = &mut definition.column.heading;
+            *heading = text!("configurations-over-leader-writes", speedup = heading.as_str());
+        }
+        definition
     }
 
     fn p50(&self, kind: &str, is_shown: bool) -> ColumnDefinition {
-        let heading = self.latency_heading(kind, "p50");
-        self.number(&format!("{kind}_p50_ms"), &heading, |row| row.point.percentiles(kind).p50_ms)
+        self.latency(kind, "p50", |point| point.percentiles(kind).p50_ms)
             .shown_if(is_shown)
-            .terminal_if(is_shown, Section::Latency, &heading)
+            .terminal_if(is_shown, Section::Latency)
             .terminal_notes(Topic::Phase, self.clients_of_latencies())
     }
 
     fn p99(&self, kind: &str) -> ColumnDefinition {
-        self.number(&format!("{kind}_p99_ms"), &self.latency_heading(kind, "p99"), |row| {
-            row.point.percentiles(kind).p99_ms
-        })
+        self.latency(kind, "p99", |point| point.percentiles(kind).p99_ms)
     }
 
-    fn site_column(
+    fn latency(
         &self,
-        name: &str,
-        heading: &str,
-        field: impl Fn(Sites) -> Field,
+        kind: &str,
+        percentile: &str,
+        milliseconds: impl Fn(&Point<'_>) -> Option<f64>,
     ) -> ColumnDefinition {
-        self.column(name, heading, |row| row.sites.map_or(Field::Empty, &field))
+        // With sites, a terminal has no other column that gives the unit.
+        let id = if self.has_sites {
+            "configurations-percentile-ms"
+        } else {
+            "configurations-percentile"
+        };
+        let heading = text!(id, operation = fields::operation(kind), percentile = percentile);
+        let fields = self.fields(|row| Field::measured(milliseconds(row.point)));
+        ColumnDefinition::new(&format!("{kind}_{percentile}_ms"), &heading, fields)
+    }
+
+    fn site_column(&self, name: &str, field: impl Fn(Sites) -> Field) -> ColumnDefinition {
+        self.column(name, |row| row.sites.map_or(Field::Empty, &field))
     }
 
     fn any(&self, holds: impl Fn(&Point<'_>) -> bool) -> bool {

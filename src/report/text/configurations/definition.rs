@@ -12,8 +12,8 @@ pub struct ColumnDefinition {
     /// One for each row.
     pub fields: Vec<Field>,
     pub notes: Vec<ColumnNote>,
-    /// The heading in a terminal; None if no terminal shows the column.
-    terminal_heading: Option<String>,
+    terminal_heading: String,
+    is_in_terminal: bool,
     /// The fields in a terminal, if these differ.
     terminal_fields: Option<Vec<Field>>,
     /// A terminal leaves out the columns with the lowest priorities. None keeps the column.
@@ -72,7 +72,8 @@ impl ColumnDefinition {
             column: Column::new(name, heading),
             fields,
             notes: Vec::new(),
-            terminal_heading: None,
+            terminal_heading: heading.to_owned(),
+            is_in_terminal: false,
             terminal_fields: None,
             priority: None,
             is_requested: false,
@@ -88,15 +89,21 @@ impl ColumnDefinition {
         self
     }
 
-    /// A terminal shows the column in `section` under `heading`, if `applies`.
-    pub fn terminal_if(mut self, applies: bool, section: Section, heading: &str) -> Self {
-        self.terminal_heading = applies.then(|| heading.to_owned());
+    /// Sets the heading in a terminal, if that differs.
+    pub fn short_heading(mut self, heading: Option<String>) -> Self {
+        self.terminal_heading = heading.unwrap_or(self.terminal_heading);
+        self
+    }
+
+    /// A terminal shows the column in `section`, if `applies`.
+    pub const fn terminal_if(mut self, applies: bool, section: Section) -> Self {
+        self.is_in_terminal = applies;
         self.section = section;
         self
     }
 
-    pub fn terminal(self, section: Section, heading: &str) -> Self {
-        self.terminal_if(true, section, heading)
+    pub const fn terminal(self, section: Section) -> Self {
+        self.terminal_if(true, section)
     }
 
     pub fn terminal_fields(mut self, fields: Vec<Field>) -> Self {
@@ -112,11 +119,6 @@ impl ColumnDefinition {
     pub const fn requested_if(mut self, is_requested: bool) -> Self {
         self.is_requested = is_requested;
         self
-    }
-
-    /// Adds a note on the column's meaning to the files.
-    pub fn meaning(self, text: &str) -> Self {
-        self.note(Topic::Meaning, text)
     }
 
     /// Adds a note to the files.
@@ -151,13 +153,13 @@ impl ColumnDefinition {
     /// The column as a terminal shows it, with the rows in this `order`; None if it has no values
     /// there.
     pub fn for_terminal(&self, order: &[usize]) -> Option<Self> {
-        let heading = self.terminal_heading.as_deref()?;
         let fields = self.terminal_fields.as_ref().unwrap_or(&self.fields);
-        if fields.iter().all(|field| *field == Field::Empty || *field == Field::blank()) {
+        let is_empty = |field: &Field| *field == Field::Empty || *field == Field::blank();
+        if !self.is_in_terminal || fields.iter().all(is_empty) {
             return None;
         }
         Some(Self {
-            column: Column::new(&self.column.name, heading),
+            column: Column::new(&self.column.name, &self.terminal_heading),
             fields: order.iter().map(|&index| fields[index].clone()).collect(),
             ..self.clone()
         })

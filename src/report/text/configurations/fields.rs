@@ -6,13 +6,25 @@ use crate::format::table::Field;
 use crate::format::{Bounded, number_text, ratio_number};
 use crate::points::{HarnessLimit, Peak};
 use crate::trials::Note;
+use distkv_experiment::language::{decimal, in_english};
 use distkv_experiment::quantity::RMW;
 use distkv_experiment::stats::Estimate;
-use distkv_experiment::terms;
+use distkv_experiment::{terms, text};
 
 /// The name of a row, with each reason not to take its numbers as they are.
 pub fn configuration(row: &Row<'_>, compares_peaks: bool) -> Field {
-    Field::Text(marked(&row.name, row, compares_peaks))
+    let english = in_english(|| marked(&row.english_name, row, compares_peaks));
+    Field::Named(english.into(), marked(&row.name, row, compares_peaks))
+}
+
+/// The name of a row, which programs read in English.
+pub fn name(row: &Row<'_>) -> Field {
+    Field::Named(row.english_name.as_str().into(), row.name.clone())
+}
+
+/// The message `id`, which programs read in English.
+pub fn word(id: &str) -> Field {
+    Field::Named(in_english(|| text!(id)).into(), text!(id))
 }
 
 /// `name` with the marks of `row`.
@@ -26,12 +38,14 @@ pub fn marked(name: &str, row: &Row<'_>, compares_peaks: bool) -> String {
     let notes = row.main_notes(compares_peaks);
     // The terms of these two are too long for a cell, so the sentences around the table give them.
     if notes.contains(&Note::BEYOND_BOUND) {
-        marks.push("above bound".to_owned());
+        marks.push(text!("configurations-above-bound"));
     }
     if notes.contains(&Note::NO_PREDICTION) {
-        marks.push(Note::NO_PREDICTION.key().to_owned());
+        marks.push(text!("configurations-no-prediction"));
     }
-    marks.iter().fold(name.to_owned(), |name, mark| format!("{name} ({mark})"))
+    marks.iter().fold(name.to_owned(), |name, mark| {
+        text!("configurations-marked", system = name, mark = mark)
+    })
 }
 
 /// The notes of a row, without its bottleneck, which has a column of its own.
@@ -66,12 +80,12 @@ pub fn speedup(speedup: Option<Ratio>) -> Field {
 
 /// A ratio that people read as a factor: `2.93x`.
 pub fn factor(ratio: f64, bounded: Bounded) -> Field {
-    Field::Named(ratio.into(), with_sign(bounded, format!("{}x", ratio_number(ratio))))
+    Field::Named(ratio.into(), with_sign(bounded, text!("factor", number = ratio_number(ratio))))
 }
 
 /// A calculated number, which people read with all its digits.
 pub fn exact(number: Option<f64>) -> Field {
-    number.map_or(Field::Empty, |number| Field::Named(number.into(), number.to_string()))
+    number.map_or(Field::Empty, |number| Field::Named(number.into(), decimal(number)))
 }
 
 /// The resource that is named among `notes`.
@@ -81,45 +95,53 @@ pub fn bottleneck(notes: &[Note]) -> Field {
 }
 
 pub fn peak_limit(peak: &Peak) -> Field {
-    let (key, text) = match peak.harness_limit() {
-        Some(HarnessLimit::LoadHostLink) => ("the load host's link", "load generator's link"),
-        Some(HarnessLimit::LoadGenerator) => ("the load generator", "load generator"),
-        Some(HarnessLimit::Records) => ("the number of records", "record count"),
-        Some(HarnessLimit::Clients) => ("the limit on clients", "client count"),
+    let (key, id) = match peak.harness_limit() {
+        Some(HarnessLimit::LoadHostLink) => {
+            ("the load host's link", "configurations-limit-load-link")
+        }
+        Some(HarnessLimit::LoadGenerator) => {
+            ("the load generator", "configurations-limit-generator")
+        }
+        Some(HarnessLimit::Records) => ("the number of records", "configurations-limit-records"),
+        Some(HarnessLimit::Clients) => ("the limit on clients", "configurations-limit-clients"),
         None => return bottleneck(&peak.notes),
     };
-    Field::Named(key.into(), text.to_owned())
+    Field::Named(key.into(), text!(id))
 }
 
 /// What survives the failure of any one site, in one cell.
 pub fn site_survival(sites: Sites) -> Field {
-    Field::plain(match sites.data_survival {
-        _ if sites.service_survives => "yes",
-        DataSurvival::Complete => "data only",
-        DataSurvival::OlderValues => "older data",
-        DataSurvival::Lost => "no",
+    word(match sites.data_survival {
+        _ if sites.service_survives => "cell-yes",
+        DataSurvival::Complete => "configurations-survives-data",
+        DataSurvival::OlderValues => "configurations-survives-older-data",
+        DataSurvival::Lost => "cell-no",
     })
 }
 
-/// The heading of a statistic of one kind of operation: `write p50`.
-pub fn operation_heading(kind: &str, statistic: &str) -> String {
-    let name = if kind == RMW { "RMW".to_owned() } else { terms::operation_name(kind) };
-    format!("{name} {statistic}")
+/// A kind of operation in a heading.
+pub fn operation(kind: &str) -> String {
+    if kind == RMW {
+        text!("configurations-read-modify-write")
+    } else {
+        terms::operation_name(kind)
+    }
 }
 
 fn with_sign(bounded: Bounded, number: String) -> String {
     if bounded == Bounded::Exact { number } else { format!("{} {number}", bounded.sign()) }
 }
 
-/// A whole `number` with a comma before each three digits. Any other stays as it is.
+/// A whole `number` with a mark before each three digits. Any other stays as it is.
 fn with_separators(number: &str) -> String {
-    if !number.bytes().all(|byte| byte.is_ascii_digit()) {
+    let mark = text!("thousands-mark");
+    if !number.bytes().all(|byte| byte.is_ascii_digit()) || mark == text!("decimal-mark") {
         return number.to_owned();
     }
     let mut text = String::new();
     for (index, digit) in number.chars().enumerate() {
         if index > 0 && (number.len() - index).is_multiple_of(3) {
-            text.push(',');
+            text.push_str(&mark);
         }
         text.push(digit);
     }

@@ -21,8 +21,8 @@ use crate::figures::Figure;
 use crate::format::table::{PageLayout, Table};
 use columns::Columns;
 use definition::{Audience, ColumnDefinition, sorted_notes, to_table};
-use distkv_experiment::DiskFailures;
 use distkv_experiment::panel::Panel as PanelSpec;
+use distkv_experiment::{DiskFailures, text};
 use terminal::TerminalRow;
 
 /// The table of one experiment.
@@ -59,7 +59,7 @@ impl ConfigurationTable {
             table = narrow.table;
             label_columns = narrow.label_columns;
         }
-        PageLayout { table: table.visible(), heading: "Configurations".to_owned(), label_columns }
+        PageLayout { table: table.visible(), heading: text!("configurations-title"), label_columns }
     }
 
     /// What the columns mean and assume.

@@ -1,7 +1,7 @@
 //! The notes of the table of configurations whose words depend on its rows or its assumptions.
 
 use crate::analysis::configurations::Configurations;
-use crate::format::{capitalised, listed, number_text};
+use crate::format::{alternatives, listed, number_text};
 use crate::names::parameter_text;
 use crate::points::StorageBasis;
 use crate::trials::Note;
@@ -13,78 +13,71 @@ use std::collections::BTreeSet;
 pub fn disk_failures(disks: DiskFailures) -> String {
     let percent = number_text(100.0 * disks.failure_rate);
     let days = number_text(disks.replacement_days);
-    format!(
-        "The annual loss probability assumes independent disk failures, at an annual failure rate \
-         of {percent} %, and replacement within {days} days."
-    )
+    text!("table-note-disk-failures", percent = percent, days = days)
 }
 
 /// What the storage overheads of the rows count.
 pub fn storage_bases(configurations: &Configurations<'_>) -> String {
     let bases: BTreeSet<StorageBasis> =
         configurations.points().filter_map(|point| point.storage().basis).collect();
-    let sentences: Vec<&str> = bases.into_iter().map(storage_basis).collect();
+    let sentences: Vec<String> = bases.into_iter().map(storage_basis).collect();
     sentences.join(" ")
 }
 
-const fn storage_basis(basis: StorageBasis) -> &'static str {
+fn storage_basis(basis: StorageBasis) -> String {
     match basis {
-        StorageBasis::RecordsAfterLoad => {
-            "The storage overhead counts the log records that remain after loading, per user byte; \
-             overwrites need more space."
-        }
-        StorageBasis::AllocatedAfterRun => {
-            "In a steady state and for other stores, the storage overhead is the allocated space \
-             per user byte at the end of the run."
-        }
+        StorageBasis::RecordsAfterLoad => text!("table-note-storage-after-load"),
+        StorageBasis::AllocatedAfterRun => text!("table-note-storage-after-run"),
     }
 }
 
 /// Warns that the storage overhead is not that of the failures in the table.
 pub fn storage_before_failures(configurations: &Configurations<'_>) -> Option<String> {
     let applies = configurations.points().any(|point| point.storage().is_before_failures);
-    applies.then(|| {
-        "Storage is measured before the nodes fail; later writes may need more.".to_owned()
-    })
+    applies.then(|| text!("table-note-storage-before-failures"))
 }
 
 pub fn simulated_rows(configurations: &Configurations<'_>) -> Option<String> {
     let total = configurations.rows.len();
     match configurations.points().filter(|point| point.is_simulated()).count() {
         0 => None,
-        simulated if simulated == total => Some("These trials were simulated.".to_owned()),
-        simulated => Some(format!("{simulated} of {total} rows were simulated.")),
+        simulated if simulated == total => Some(text!("table-note-simulated")),
+        simulated => {
+            Some(text!("table-note-partly-simulated", simulated = simulated, count = total))
+        }
     }
 }
 
 /// Explains the mark of simulated rows that depend on the modelled CPU and disk.
 pub fn outside_model(configurations: &Configurations<'_>) -> Option<String> {
     let compares_peaks = configurations.compares_peaks();
-    let mark = Note::NO_PREDICTION;
     let mut rows = configurations.rows.iter();
-    rows.any(|row| row.main_notes(compares_peaks).contains(&mark))
-        .then(|| format!("Rows marked '{}' are {}.", mark.key(), mark.term()))
+    rows.any(|row| row.main_notes(compares_peaks).contains(&Note::NO_PREDICTION))
+        .then(|| text!("table-note-outside-model", mark = text!("configurations-no-prediction")))
 }
 
-/// The numbers of clients away from the peak: `8 clients`.
-pub fn clients(configurations: &Configurations<'_>) -> String {
+/// The note `id` on the numbers of clients away from the peak.
+pub fn clients(id: &str, configurations: &Configurations<'_>) -> String {
     let counts: BTreeSet<u32> =
         configurations.points().map(|point| point.parameters().clients).collect();
-    let noun = if counts.last() == Some(&1) { "client" } else { "clients" };
+    let most = counts.last().copied().unwrap_or(0);
     let counts: Vec<String> = counts.iter().map(u32::to_string).collect();
-    format!("{} {noun}", counts.join(" or "))
+    text!(id, clients = alternatives(&counts), most = most)
 }
 
 /// Names the resource that has limited the main result of all rows, if one has.
 pub fn common_bottleneck(configurations: &Configurations<'_>) -> Option<String> {
     let [only] = bottlenecks(configurations)[..] else { return None };
-    let id =
-        if configurations.compares_peaks() { "note-peaks-bound" } else { "note-results-bound" };
+    let id = if configurations.compares_peaks() {
+        "table-note-peaks-bound"
+    } else {
+        "table-note-results-bound"
+    };
     Some(text!(id, bottleneck = only.term()))
 }
 
 pub fn differing_bottlenecks(configurations: &Configurations<'_>) -> Option<String> {
-    (bottlenecks(configurations).len() > 1).then(|| text!("note-bottlenecks-differ"))
+    (bottlenecks(configurations).len() > 1).then(|| text!("table-note-bottlenecks-differ"))
 }
 
 /// The distinct bottlenecks of the main results; empty unless each row has one.
@@ -107,9 +100,7 @@ pub fn references(configurations: &Configurations<'_>) -> Option<String> {
     let rows = &configurations.rows;
     let mut references = rows.iter().filter_map(|row| Some(&rows[row.reference?]));
     let first = references.next()?;
-    references
-        .any(|other| other.identity != first.identity)
-        .then(|| "Each speedup is relative to the baseline above it.".to_owned())
+    references.any(|other| other.identity != first.identity).then(|| text!("table-note-references"))
 }
 
 /// The workloads whose updates read their record first.
@@ -125,10 +116,7 @@ pub fn reading_updates(configurations: &Configurations<'_>) -> Option<String> {
     }
     let workloads: Vec<String> =
         workloads.into_iter().map(|name| parameter_text("workload", &name.into())).collect();
-    Some(format!(
-        "In YCSB {}, the latency of a write includes reading the record.",
-        listed(&workloads)
-    ))
+    Some(text!("table-note-reading-updates", workloads = listed(&workloads)))
 }
 
 /// The notes of all trials, apart from those about bottlenecks and [`reading_updates`].
@@ -143,7 +131,7 @@ pub fn remarks(configurations: &Configurations<'_>) -> Option<String> {
         return None;
     }
     let notes: Vec<Note> = notes.into_iter().collect();
-    Some(format!("Remarks on the trials: {}.", Note::join(&notes, "; ")))
+    Some(text!("table-note-remarks", remarks = Note::join(&notes, "; ")))
 }
 
 /// Where nodes and clients are, and where the round trips come from; empty without sites.
@@ -155,35 +143,20 @@ pub fn sites(configurations: &Configurations<'_>) -> Vec<String> {
         .collect();
     let Some(first) = clusters.first() else { return Vec::new() };
     let mut notes = Vec::new();
-    if let Some(placement) = common_placement(&clusters) {
-        notes.push(placement);
+    for (id, sites) in [
+        ("table-note-node-sites", common_sites(&clusters, |cluster| &cluster.sites)),
+        ("table-note-leader-site", common_sites(&clusters, |cluster| &cluster.leader_site)),
+        ("table-note-client-sites", common_sites(&clusters, |cluster| &cluster.client_site)),
+    ] {
+        notes.extend(sites.map(|sites| text!(id, sites = sites)));
     }
     if clusters.iter().any(|cluster| !cluster.absent_nodes().is_empty()) {
-        let note = "The failed nodes are at the sites that follow the leader's in that list.";
-        notes.push(note.to_owned());
+        notes.push(text!("table-note-failed-sites"));
     }
     if first.round_trips.is_empty() {
-        notes.push(format!("The round-trip times are from {CREDIT}."));
+        notes.push(text!("table-note-round-trips", source = CREDIT));
     }
     notes
-}
-
-/// The sites of the nodes, the leader and the clients, as far as all `clusters` agree on them.
-fn common_placement(clusters: &[&Parameters]) -> Option<String> {
-    let mut clauses = Vec::new();
-    if let Some(sites) = common_sites(clusters, |cluster| &cluster.sites) {
-        clauses.push(format!("the nodes are placed round-robin in {sites}"));
-    }
-    if let Some(site) = common_sites(clusters, |cluster| &cluster.leader_site) {
-        clauses.push(format!("the leader is in {site}"));
-    }
-    if let Some(sites) = common_sites(clusters, |cluster| &cluster.client_site) {
-        clauses.push(format!("the clients are in {sites}"));
-    }
-    if clauses.is_empty() {
-        return None;
-    }
-    Some(format!("{}.", capitalised(&clauses.join("; "))))
 }
 
 /// The list of sites that all `clusters` have in one parameter; None if they differ.

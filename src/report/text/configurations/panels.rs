@@ -2,14 +2,14 @@
 
 use super::definition::{ColumnDefinition, Topic};
 use super::notes;
-use crate::figures::{Figure, Panel, Place, Row};
+use crate::figures::{Figure, Panel, Place, Row, Series};
 use crate::format::listed;
 use crate::format::table::Field;
 use crate::text::caption::setup_sentence;
 use crate::trials::{Note, peak_metric};
-use distkv_experiment::DiskFailures;
 use distkv_experiment::metric::Metric;
 use distkv_experiment::panel::{Calculated, Panel as PanelSpec};
+use distkv_experiment::{DiskFailures, text};
 use std::collections::BTreeMap;
 
 /// A column for each panel, with a row for each system; None for any other kind of figure.
@@ -19,9 +19,9 @@ pub fn columns(figure: &Figure, specs: &[PanelSpec]) -> Option<Vec<ColumnDefinit
         return None;
     }
     let systems = figure.legend();
-    let names = systems.iter().copied().map(Field::plain).collect();
+    let names = systems.iter().map(|system| name_field(figure, system)).collect();
     let mut columns = vec![
-        ColumnDefinition::new("configuration", "system", names)
+        ColumnDefinition::new("configuration", &text!("configurations-configuration"), names)
             .notes(Topic::Meaning, figure.panels.iter().filter_map(bottlenecks))
             .notes(Topic::Meaning, specs.iter().filter_map(|spec| spec.note.clone()))
             .note(Topic::Assumptions, setup_sentence(figure))
@@ -37,13 +37,20 @@ pub fn columns(figure: &Figure, specs: &[PanelSpec]) -> Option<Vec<ColumnDefinit
     Some(columns)
 }
 
+/// The name of a `system` in the legend, which programs read in English.
+fn name_field(figure: &Figure, system: &str) -> Field {
+    let series = figure.series().into_iter().find(|series| series.legend == system);
+    let english = series.map_or_else(|| system.to_owned(), Series::english_legend);
+    Field::Named(english.into(), system.to_owned())
+}
+
 fn panel_column(panel: &Panel, systems: &[&str]) -> ColumnDefinition {
     let fields = systems
         .iter()
         .map(|system| point_of(panel, system).map_or(Field::Empty, |point| field(panel, point)))
         .collect();
     if shows_nines(panel) {
-        return ColumnDefinition::new("yearly_loss", "annual loss probability", fields);
+        return ColumnDefinition::new("yearly_loss", &text!("configurations-yearly-loss"), fields);
     }
     let name = panel.label.as_ref().and_then(|label| label.value.as_str()).unwrap_or_default();
     ColumnDefinition::new(name, panel.name(), fields)
@@ -90,16 +97,24 @@ fn bottlenecks(panel: &Panel) -> Option<String> {
             systems_by_bottleneck.entry(note.term()).or_default().push(system);
         }
     }
-    if systems_by_bottleneck.is_empty() {
-        return None;
+    let (first, _) = systems_by_bottleneck.first_key_value()?;
+    if systems_by_bottleneck.len() == 1 {
+        return Some(text!(
+            "table-note-panel-bottleneck",
+            panel = panel.name(),
+            bottleneck = first
+        ));
     }
-    let is_common = systems_by_bottleneck.len() == 1;
     let mut clauses = Vec::new();
     for (bottleneck, systems) in systems_by_bottleneck {
-        let systems = if is_common { "all systems".to_owned() } else { listed(&systems) };
-        clauses.push(format!("{bottleneck} for {systems}"));
+        let systems = listed(&systems);
+        clauses.push(text!("table-note-bottleneck-of", bottleneck = bottleneck, systems = systems));
     }
-    Some(format!("Bottlenecks of {}: {}.", panel.name(), clauses.join("; ")))
+    Some(text!(
+        "table-note-panel-bottlenecks",
+        panel = panel.name(),
+        bottlenecks = clauses.join("; ")
+    ))
 }
 
 /// The point of each system, with the system's name in the legend.
