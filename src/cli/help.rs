@@ -9,6 +9,7 @@ const GROUPS: [(&str, &[&str]); 4] = [
         &[
             "sweep",
             "reproduce",
+            "init",
             "plot",
             "explain",
             "compare",
@@ -30,7 +31,10 @@ const COMMON: [(&str, &str); 8] = [
         "workload code nodes loss backend value rate delay policy write-to read-from out budget \
          dry-run",
     ),
-    ("reproduce", "profile out experiments list only set budget wait dry-run"),
+    (
+        "reproduce",
+        "profile out experiments list only set budget wait dry-run policy code value rate",
+    ),
     ("plot", "results out only paper x metric"),
     ("bench", "cluster workload p clients duration rate json target"),
     ("failover", "kills nodes policy code json"),

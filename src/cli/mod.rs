@@ -22,6 +22,7 @@ mod compare;
 mod explain;
 mod failover;
 mod help;
+mod init;
 mod keys;
 mod kv;
 #[cfg(feature = "manual")]
@@ -80,6 +81,7 @@ enum Command {
     Salvage(salvage::SalvageArgs),
     Sim(Box<sim::SimArgs>),
     Reproduce(reproduce::ReproduceArgs),
+    Init(init::InitArgs),
     Sweep(Box<sweep::SweepArgs>),
     #[command(hide = true)]
     Agent(agent::AgentArgs),
@@ -117,6 +119,7 @@ impl Command {
             | Self::Explain(_)
             | Self::Check(_)
             | Self::Admin(_)
+            | Self::Init(_)
             | Self::Plot(_) => false,
             #[cfg(feature = "manual")]
             Self::Manual(_) => false,
@@ -194,6 +197,7 @@ fn run(command: Command) -> Result<(), CliError> {
         }
         Command::Agent(args) => agent::run(&args)?,
         Command::Supervise(args) => supervise::run(&args)?,
+        Command::Init(args) => init::run(&args)?,
         Command::Plot(args) => plot::run(args)?,
         #[cfg(feature = "manual")]
         Command::Manual(args) => manual::run(&args, Cli::command())?,

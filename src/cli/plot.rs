@@ -2,7 +2,9 @@
 
 use super::CliError;
 use super::output::notice;
-use distkv_report::folder::{Drawn, RunFolder, Wanted, draw_benchmarks};
+use distkv_experiment::folder::without_study_file;
+use distkv_experiment::language::Catalogue;
+use distkv_report::folder::{Drawn, RunFolder, Wanted, catalogue_of_run, draw_benchmarks};
 use std::path::PathBuf;
 
 /// Redraw the figures of a run, or plot the results of 'distkv bench'.
@@ -28,6 +30,10 @@ pub struct PlotArgs {
     /// ones are used [default: those that the run was made with]
     #[arg(long, value_name = "PATH")]
     pub experiments: Option<PathBuf>,
+    /// Edited or translated catalogue of text, as 'distkv init' writes it [default: text.ftl beside
+    /// the experiments]
+    #[arg(long, value_name = "FILE")]
+    pub text: Option<PathBuf>,
     /// Write to this directory instead of the results directory
     #[arg(long, value_name = "DIR")]
     pub out: Option<PathBuf>,
@@ -90,11 +96,18 @@ pub fn run(args: PlotArgs) -> Result<(), CliError> {
     wanted.size_cm = [args.width, args.height];
     wanted.is_grey = args.black_and_white;
     let files = if args.results.is_file() { vec![args.results.clone()] } else { args.files };
+    let experiments = args.experiments.as_deref().map(without_study_file);
+    let catalogue = match &args.text {
+        Some(file) => Catalogue::read(file, &notice)?,
+        None if files.is_empty() => catalogue_of_run(&args.results, experiments, &notice)?,
+        None => Catalogue::english(),
+    };
+    let _text = catalogue.enter();
     if !files.is_empty() {
         print_drawn(&draw_benchmarks(&files, &args.out.unwrap_or("figures".into()), &wanted)?);
         return Ok(());
     }
-    let folder = RunFolder::read(&args.results, args.experiments.as_deref(), |_| true, &notice)?;
+    let folder = RunFolder::read(&args.results, experiments, |_| true, &notice)?;
     wanted.out = args.out;
     wanted.only = args.only;
     wanted.paper = args.paper;
@@ -141,6 +154,7 @@ mod tests {
             results: run.to_owned(),
             experiments: Some(PathBuf::from("no-such-folder")),
             out,
+            text: None,
             only: only.iter().map(|name| (*name).to_owned()).collect(),
             paper: false,
             hlog: false,

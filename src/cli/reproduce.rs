@@ -1,9 +1,11 @@
 //! `distkv reproduce`: runs the experiments and draws their figures.
 
 mod plan_text;
+mod setting;
 
 pub(super) use plan_text::PlanStyle;
 
+use self::setting::SettingArgs;
 use super::CliError;
 use super::EXPERIMENTS_DIR;
 use super::output::notice;
@@ -11,12 +13,15 @@ use super::quantity;
 use super::signals::{exit_if_signalled, while_reading_input};
 use clap::ValueEnum;
 use distkv_bench::CancelFlag;
+use distkv_experiment::folder::without_study_file;
 use distkv_experiment::guard::Alone;
 use distkv_experiment::{
     Experiment, Plan, Request, Reuse, RunTally, Shaper, Share, TrialLauncher, in_user_namespace,
     is_writable_in_user_namespace,
 };
-use distkv_report::folder::{Definitions, LiveReport, RunFolder, Wanted};
+use distkv_report::folder::{
+    Definitions, LiveReport, RunFolder, Wanted, catalogue_at, catalogue_of_run,
+};
 use distkv_store::system::quoting::shell_word;
 use std::cell::RefCell;
 use std::collections::BTreeMap;
@@ -28,22 +33,25 @@ use std::time::Duration;
 #[derive(Clone, Debug, clap::Args)]
 #[command(after_help = "Examples:\n  distkv reproduce --profile quick\n  \
     distkv reproduce --list\n  \
+    distkv reproduce --code 4+3 --rate 100mbit --value 32KiB\n  \
+    distkv reproduce --experiments my-study\n  \
     distkv reproduce --only value-size,storage --out results/two\n  \
     distkv reproduce --only packet-loss --set value_bytes=65536 --set repeats=5\n  \
     distkv reproduce --only small-puts --budget 5m --precision 3%\n  \
     distkv reproduce --profile paper --only chapter --dry-run\n  \
     distkv reproduce --hosts hosts.toml\n\n\
-    If --set gives a value that the experiment files do not have, the results go to\n\
-    results/PROFILE-KEY=VALUE, and the titles of the figures name the change.")]
+    With another default point, or if --set gives a value that the experiment files do not\n\
+    have, the results go to results/PROFILE-KEY=VALUE.")]
 pub struct ReproduceArgs {
     /// Number of points and length of the trials
     #[arg(long, value_enum, default_value = "quick")]
     pub profile: ProfileName,
-    /// Directory for results and figures [default: results/PROFILE, with a suffix for --hosts and
-    /// --set]
+    /// Directory for results and figures [default: results/PROFILE, with a suffix for a study, its
+    /// default point, --hosts and --set]
     #[arg(long, value_name = "DIR")]
     pub out: Option<PathBuf>,
-    /// Experiment file, or directory of such files; if missing, the built-in ones are used
+    /// Experiment file, directory of such files, or study of 'distkv init'; if missing, the built-in
+    /// ones are used
     #[arg(long, value_name = "PATH", default_value = EXPERIMENTS_DIR)]
     pub experiments: PathBuf,
     /// List the experiments with their questions and predictions, and run nothing
@@ -57,6 +65,8 @@ pub struct ReproduceArgs {
     /// optional
     #[arg(long, value_name = "NAMES", value_delimiter = ',')]
     pub only: Vec<String>,
+    #[command(flatten)]
+    pub setting: Box<SettingArgs>,
     /// Override a parameter of every experiment, such as value=64KiB, delay=5ms or repeats=3, or
     /// with a list, as loss=0,1%,5%; may be repeated
     #[arg(long = "set", value_name = "KEY=VALUE")]
@@ -117,7 +127,8 @@ impl From<ReproduceArgs> for Request {
             ProfileName::Paper => "paper",
             ProfileName::Thesis => "thesis",
         });
-        request.experiments = args.experiments;
+        request.experiments = without_study_file(&args.experiments).to_owned();
+        request.setting = args.setting.options();
         request.out = args.out;
         request.only = args.only;
         request.set = args.set;
@@ -138,13 +149,13 @@ pub fn run(
     launcher: &mut dyn TrialLauncher,
     cancel: &CancelFlag,
 ) -> Result<(), CliError> {
-    let mut defined = while_reading_input(|| Definitions::read(&args.experiments))?;
-    if args.list {
-        print_catalogue(&defined, args.all);
+    let ReproduceArgs { list, all, dry_run, wait, .. } = args;
+    let request = Request::from(args);
+    let mut defined = while_reading_input(|| Definitions::for_request(&request))?;
+    if list {
+        print_catalogue(&defined, all);
         return Ok(());
     }
-    let ReproduceArgs { dry_run, wait, .. } = args;
-    let request = Request::from(args);
     // A program that starts again in a user namespace would repeat the notices, so they wait.
     let notices = RefCell::new(Vec::new());
     let defer = |text: &str| notices.borrow_mut().push(text.to_owned());
@@ -164,7 +175,7 @@ pub fn run(
     let _locks = reserve(&plan, wait, cancel)?;
     if wait {
         // The other run may have measured some of these trials, and files may have changed.
-        defined = Definitions::read(&request.experiments)?;
+        defined = Definitions::for_request(&request)?;
         plan = defined.plan(request, &|_| ())?;
     }
     plan_text::print_first_figures(&plan);
@@ -221,6 +232,8 @@ fn check_and_print(
     launcher: &dyn TrialLauncher,
     style: PlanStyle,
 ) -> Result<(), CliError> {
+    // A mistake in the text must not wait for the end of the run.
+    catalogue_at(&plan.request.experiments, &notice)?;
     Definitions::check_figures(plan, &notice)?;
     plan_text::print(plan, style);
     plan.check()?;
@@ -268,6 +281,7 @@ pub(super) fn run_plan(
     }
     print_tally(plan, end.tally)?;
     if request.share.is_none() {
+        let _text = catalogue_of_run(out, None, &|_| ())?.enter();
         let folder = RunFolder::read(out, None, plan.drawn(), &notice)?;
         folder.decide()?;
         let mut wanted = Wanted::default();

@@ -10,7 +10,7 @@ use distkv_experiment::effort::Efforts;
 use distkv_experiment::{
     DiskFailures, Parameters, Plan, Request, Reuse, Sweep, TrialLauncher, sets_repeats,
 };
-use distkv_report::folder::{Definitions, RunFolder};
+use distkv_report::folder::{Definitions, RunFolder, catalogue_of_run};
 use std::collections::{BTreeMap, BTreeSet};
 use std::path::{Path, PathBuf};
 use std::time::{Duration, SystemTime};
@@ -266,6 +266,7 @@ pub fn run(
     }
     run_plan(&plan, &defined, launcher, cancel)?;
     if wanted.x.is_some() || !wanted.metrics.is_empty() {
+        let _text = catalogue_of_run(&out, None, &|_| ())?.enter();
         let folder = RunFolder::read(&out, None, plan.drawn(), &notice)?;
         super::plot::print_drawn(&folder.draw(&wanted)?);
     }
@@ -278,8 +279,11 @@ fn print_forecast(plan: &Plan) {
     let first_repeat = plan.trials.iter().filter(|trial| trial.repeat == 0);
     let points: Vec<&Parameters> = first_repeat.map(|trial| &trial.config).collect();
     // The cores of other hosts are unknown before the run.
-    let cores = std::thread::available_parallelism().ok().filter(|_| plan.request.hosts.is_none());
-    print!("{}", distkv_report::forecast(&points, cores.map(usize::from)));
+    let cores = match plan.request.hosts {
+        Some(_) => None,
+        None => std::thread::available_parallelism().ok().map(usize::from),
+    };
+    print!("{}", distkv_report::forecast(&points, cores));
 }
 
 /// A list of factors such as `1x,2.5x` as plain numbers.
@@ -310,7 +314,7 @@ fn refuse_offered_load(rates: &str) -> Result<(), CliError> {
 /// experiment's file takes precedence over one of the same name in the working directory, and a
 /// file may be edited while the sweep waits.
 fn all_points(definitions: &Definitions) -> Vec<BTreeSet<String>> {
-    definitions.experiments.iter().map(|one| one.all_points()).collect()
+    definitions.experiments.iter().map(distkv_experiment::Experiment::all_points).collect()
 }
 
 /// What a plan reads from its folder, in a form that is cheap to compare.

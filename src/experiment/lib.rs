@@ -54,6 +54,7 @@ pub use run::share::Share;
 pub use run::{Reuse, RunTally, agent, calibrate, estimated_time, measuring_time};
 pub use spec::defined::DefinedPoints;
 pub use spec::overrides::Overrides;
+pub use spec::study::{self, Study};
 pub use spec::sweep::Sweep;
 pub use spec::wording::Wording;
 pub use spec::{

@@ -9,7 +9,7 @@ use std::path::Path;
 use std::process::Command;
 
 /// A part of a command, what replaces it, and why. A command is not run if nothing does.
-const CHANGES: [(&str, Option<&str>, &str); 16] = [
+const CHANGES: [(&str, Option<&str>, &str); 17] = [
     ("docker ", None, "needs an engine and a registry"),
     ("distkv sweep", Some("distkv sweep --dry-run"), "takes five minutes; sweep.rs runs one"),
     ("cargo run --release -- reproduce", Some("distkv reproduce --dry-run"), "takes 12 minutes"),
@@ -27,6 +27,7 @@ const CHANGES: [(&str, Option<&str>, &str); 16] = [
     ("--seeds 1000", Some("--seeds 5"), "takes minutes"),
     ("--duration 10", Some("--duration 1 -p recordcount=100"), "takes 10 s"),
     ("distkv reproduce --only", Some("distkv reproduce --dry-run --only"), "takes minutes"),
+    ("distkv reproduce --code", Some("distkv reproduce --dry-run --code"), "takes minutes"),
     ("distkv compare", None, "needs a run; published.rs compares one"),
     ("pdflatex", None, "needs a sweep; sweep.rs compiles the study"),
     ("redis-cli -h 10.0.0.9", Some("redis-cli -u redis://10.0.0.9:6379"), "has a port of its own"),

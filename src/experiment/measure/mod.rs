@@ -32,7 +32,6 @@ use crate::model::result::{PhaseResult, Provenance, TrialOutcome};
 use crate::model::trial::{Front, Parameters, Shaper, TrialKind};
 use crate::systems::processes::config_at;
 use distkv_bench::{CancelFlag, Phase};
-use distkv_core::netem::LinkModel;
 use distkv_sim::timed::Costs;
 use distkv_store::system::process::own_program;
 use failover::{FailoverPlan, Kill};
@@ -146,7 +145,6 @@ pub(crate) fn skipped(trial: &Parameters, is_on_hosts: bool) -> Option<String> {
     let of_hosts = || match trial.front {
         _ if !trial.measures_distkv() => Some("only distkv can be started on several machines"),
         _ if is_kernel => Some("shaper kernel: skipped on several hosts"),
-        _ if trial.links == LinkModel::Shared => Some("a shared link: skipped on several hosts"),
         Front::Balancer => Some("load balancers: skipped on several hosts"),
         Front::Direct => None,
     };

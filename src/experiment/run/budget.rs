@@ -102,7 +102,7 @@ impl Plan {
         }
         runner.progress.allowed = (!self.open.is_empty()).then_some(left);
         let (efforts, counted) = (self.efforts.clone(), Duration::ZERO);
-        kept::write(&self.out, &self.request.experiments, &self.files, &self.trials)?;
+        kept::write(&self.out, &self.request.experiments, &self.study, &self.files, &self.trials)?;
         self.record_points()?;
         let mut run = PlanRun { plan: self, runner, guide, efforts, counted };
         run.write_efforts()?;

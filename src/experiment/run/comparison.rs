@@ -12,6 +12,7 @@ use crate::machine::suspension::{SUSPENDED, watched};
 use crate::machine::{disk, guard, provenance};
 use crate::measure::TrialLauncher;
 use crate::model::error::{DISK_FULL, TrialError};
+use crate::model::facts::HostFacts;
 use crate::model::result::{CALIBRATION_KEY, PEAK_PHASE};
 use crate::model::result::{
     Provenance, REPLACED, SCHEMA_VERSION, SET_ASIDE, TrialOutcome, TrialResult,
@@ -341,6 +342,13 @@ impl<'a> Runner<'a> {
             started_at: started_at.to_owned(),
             ..self.machine.clone()
         };
+        if trial.config.needs_one_machine()
+            && let Some(only) = self.machine.hosts.iter().find(|host| host.has_nodes)
+        {
+            provenance.hosts =
+                vec![HostFacts { has_load: true, links: BTreeMap::new(), ..only.clone() }];
+            provenance.shared_machine = true;
+        }
         if let Some(costs) = trial.config.costs {
             let own = kept::calibrations(self.out).into_iter().find(|one| one.costs == costs);
             let origin = own.map_or("an unknown machine".to_owned(), |one| one.origin());

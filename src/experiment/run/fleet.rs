@@ -230,7 +230,8 @@ impl TrialLauncher for Fleet {
 }
 
 impl Fleet {
-    /// Lets the host with the load run `trials`. The error is that of all of them.
+    /// Lets the host with the load run `trials`, or the first one with nodes if they need a single
+    /// machine. The error is that of all of them.
     fn run_there(
         &mut self,
         trials: Vec<Parameters>,
@@ -238,7 +239,13 @@ impl Fleet {
     ) -> Result<Vec<Result<TrialOutcome, TrialError>>, TrialError> {
         // A lost host may be back. If not, the trial is skipped and waits for the next run.
         self.reach().map_err(|error| TrialError::Skipped(error.to_string()))?;
-        let (load, places) = self.places();
+        let (load, places, further_loads) = if trials.iter().any(Parameters::needs_one_machine) {
+            let only = self.facts.iter().position(|host| host.has_nodes).unwrap_or(0);
+            (only, vec![HostPlace { round_trip_ms: 0.0, ..self.place(only) }], Vec::new())
+        } else {
+            let (load, places) = self.places();
+            (load, places, self.loads().split_off(1))
+        };
         let name = &self.file.hosts[load].name;
         let lost = || TrialError::Failed(format!("host {name}: connection lost during the trial"));
         let pipe = self.pipe(load).ok_or_else(lost)?;
@@ -252,7 +259,7 @@ impl Fleet {
                 self.pipes().ask(load, Ask::Trace(piece)).map_err(|_| lost())?;
             }
         }
-        let outcome = pipe.begin(Ask::Trials(trials, places, self.loads().split_off(1)));
+        let outcome = pipe.begin(Ask::Trials(trials, places, further_loads));
         let mut told: Option<Instant> = None;
         loop {
             match outcome.recv_timeout(POLL_INTERVAL) {

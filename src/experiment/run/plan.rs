@@ -15,7 +15,8 @@ use crate::results::effort::{Efforts, budget_text, exact_budget_text};
 use crate::spec::figure::{FigureKind, FigureSpec};
 use crate::spec::folder::DEFAULT_EXPERIMENTS_DIR;
 use crate::spec::overrides::Overrides;
-use crate::spec::{Experiment, SpecError, seed_of_repeat};
+use crate::spec::study::Study;
+use crate::spec::{Experiment, SpecError, kept, seed_of_repeat};
 use std::collections::{BTreeMap, BTreeSet};
 use std::path::{Path, PathBuf};
 use std::time::Duration;
@@ -39,6 +40,8 @@ pub enum PlanError {
 pub struct Plan {
     /// The request that was planned.
     pub request: Request,
+    /// The study of its experiments.
+    pub(super) study: Study,
     /// The selected experiments, as written in their files.
     pub files: Vec<Experiment>,
     /// The same experiments with the profile and `--set` applied. Those that the profile omits have
@@ -79,7 +82,7 @@ impl Plan {
         decides_claim: impl Fn(&Trial) -> bool,
         notice: &dyn Fn(&str),
     ) -> Result<Self, PlanError> {
-        let all = Experiment::all_in(&request.experiments)?;
+        let all = Experiment::of_study(&request.experiments, &request.study()?)?;
         Self::among(&all, request, &decides_claim, notice)
     }
 
@@ -145,10 +148,8 @@ impl Plan {
         if let Some(share) = request.share {
             trials = share.of(trials);
         }
-        let hosts = request.hosts.as_ref().and_then(|file| file.file_stem());
-        let hosts = hosts.map_or_else(String::new, |stem| format!("-{}", stem.to_string_lossy()));
-        let name = format!("{}{hosts}{}", request.profile, overrides.suffix());
-        let out = request.out.clone().unwrap_or_else(|| Path::new("results").join(name));
+        let study = request.study()?;
+        let out = request.directory(&study, &overrides);
         let folder = out.join("trials");
         let existing =
             if folder.is_dir() { TrialResult::read_noting(&folder, notice)? } else { Vec::new() };
@@ -167,6 +168,7 @@ impl Plan {
         let earlier_ids = earlier_ids(&request, &out, &trials, &existing)?;
         let mut plan = Self {
             request,
+            study,
             files,
             experiments,
             overrides,
@@ -184,9 +186,34 @@ impl Plan {
         if !plan.existing.is_empty() {
             plan.outdated = plan.changes(&plan.existing, &provenance::collect(&plan.out));
         }
+        plan.check_setting(notice)?;
         plan.note_wanted();
         plan.check_budget()?;
         Ok(plan)
+    }
+
+    /// Refuses a run that would leave sections of another setting beside its own.
+    fn check_setting(&self, notice: &dyn Fn(&str)) -> Result<(), PlanError> {
+        let planned: BTreeSet<&str> = self.trials.iter().map(|one| &*one.experiment).collect();
+        let uses_study = |file: &Experiment| planned.contains(&*file.id) && file.is_section;
+        if !self.request.setting.is_empty() && !self.files.iter().any(uses_study) {
+            return Err(PlanError::Refused(format!(
+                "{} changes only the sections of the chapter, and this run has none; use --set",
+                self.request.setting[0].0
+            )));
+        }
+        if kept::studies(&self.out).iter().all(|earlier| earlier.has_setting_of(&self.study)) {
+            return Ok(());
+        }
+        let out = self.out.display();
+        let mut earlier = self.existing.iter().map(|result| &*result.trial.experiment);
+        if let Some(id) = earlier.find(|id| !planned.contains(id)) {
+            return Err(PlanError::Refused(format!(
+                "{out} has trials of {id} from a run with another setting: choose a different --out"
+            )));
+        }
+        notice(&format!("{out}: the new setting replaces the earlier one in the report"));
+        Ok(())
     }
 
     /// Enters into the efforts what this run wants of its experiments.
@@ -468,8 +495,9 @@ fn problem(
             ));
         }
     }
-    let is_taken = |set: &&String| experiments.iter().any(|one| one.has_taken(set).unwrap_or(true));
-    if let Some(set) = request.set.iter().find(|set| !is_taken(set)) {
+    let running = || experiments.iter().filter(|experiment| experiment.repeats > 0);
+    let is_taken = |set: &&String| running().any(|one| one.has_taken(set).unwrap_or(true));
+    if let Some(set) = request.set.iter().find(|set| !trials.is_empty() && !is_taken(set)) {
         let why = "no trial would use it, because another setting overrides it";
         return Some(format!("{set}: {why}: omit it"));
     }

@@ -5,9 +5,10 @@ use super::plan::PlanError;
 use super::share::Share;
 use crate::model::trial::Trial;
 use crate::results::effort::exact_budget_text;
-use crate::spec::folder::DEFAULT_EXPERIMENTS_DIR;
-use crate::spec::overrides::Overrides;
+use crate::spec::folder::{DEFAULT_EXPERIMENTS_DIR, folder_of};
+use crate::spec::overrides::{Overrides, name_suffix};
 use crate::spec::selection::CHAPTER;
+use crate::spec::study::Study;
 use crate::spec::{Experiment, PROFILES, SpecError, first_round};
 use std::collections::BTreeMap;
 use std::path::{Path, PathBuf};
@@ -33,6 +34,8 @@ pub struct Request {
     pub out: Option<PathBuf>,
     pub only: Vec<String>,
     pub set: Vec<String>,
+    /// The options that change the study, such as `--code`, with their values.
+    pub setting: Vec<(String, String)>,
     pub claim_repeats: Option<u32>,
     pub seed: u64,
     pub reuse: Reuse,
@@ -59,6 +62,7 @@ impl Request {
             out: None,
             only: Vec::new(),
             set: Vec::new(),
+            setting: Vec::new(),
             claim_repeats: None,
             seed: 1,
             reuse: Reuse::default(),
@@ -79,6 +83,7 @@ impl Request {
         if self.experiments != Path::new(DEFAULT_EXPERIMENTS_DIR) {
             options.push(option("--experiments", self.experiments.display().to_string()));
         }
+        options.extend(self.setting.iter().cloned());
         options.extend(self.set.iter().map(|set| option("--set", set.clone())));
         options
             .extend(self.claim_repeats.map(|count| option("--claim-repeats", count.to_string())));
@@ -88,6 +93,27 @@ impl Request {
         options.push(option("--seed", self.seed.to_string()));
         options.extend(self.hosts.iter().map(|file| option("--hosts", file.display().to_string())));
         options
+    }
+
+    /// Returns the study of the experiments, as the options have changed it.
+    ///
+    /// # Errors
+    /// Fails if the study or an option is invalid.
+    pub fn study(&self) -> Result<Study, SpecError> {
+        Study::at(&self.experiments)?.with_options(&self.setting)
+    }
+
+    /// The results directory. Its default name has all that must not be mixed in one directory.
+    pub(super) fn directory(&self, study: &Study, overrides: &Overrides) -> PathBuf {
+        let mut parts = vec![self.profile.clone()];
+        let own_study = study.has_sections().then(|| folder_of(&self.experiments).canonicalize());
+        let paths = own_study.and_then(Result::ok).into_iter().chain(self.hosts.clone());
+        parts.extend(paths.filter_map(|path| Some(path.file_stem()?.display().to_string())));
+        let setting = self.setting.iter();
+        let setting =
+            setting.map(|(name, text)| format!("{}={text}", name.trim_start_matches('-')));
+        let name = parts.join("-") + &name_suffix(setting) + &overrides.suffix();
+        self.out.clone().unwrap_or_else(|| Path::new("results").join(name))
     }
 
     /// Returns the run's time budget, including the time that earlier runs have spent on its
@@ -220,14 +246,21 @@ impl Request {
         // `--set repeats`.
         let is_claimed = self.claims.iter().any(|claim| claim.experiment == file.id);
         let is_left_out = experiment.repeats == 0 && self.follows_profile(file) && !is_claimed;
-        experiment.repeats = experiment.repeats.max(if is_open { first_round() } else { 1 });
-        overrides.apply(&mut experiment, &self.set)?;
-        // Changed trials test no prediction, and a supplement has no other purpose.
-        let is_useless =
-            file.supplement_of.is_some() && overrides.is_of(&file.id) && self.follows_profile(file);
-        if is_left_out || is_useless || self.omitted.contains(&file.id) {
-            experiment.repeats = 0;
+        if is_left_out || self.omitted.contains(&file.id) {
+            return Ok(Experiment { repeats: 0, ..experiment });
         }
+        experiment.repeats = experiment.repeats.max(if is_open { first_round() } else { 1 });
+        // Changed trials test no prediction, and an experiment without figures has no other purpose.
+        if file.has_figures && file.figures.is_empty() && self.follows_profile(file) && !is_claimed
+        {
+            let is_changed = experiment.set_all(&self.set).unwrap_or(true);
+            return Ok(if is_changed {
+                Experiment { repeats: 0, ..experiment }
+            } else {
+                experiment
+            });
+        }
+        overrides.apply(&mut experiment, &self.set)?;
         Ok(experiment)
     }
 }

@@ -3,10 +3,12 @@
 //!
 //! With a unit, the suffix of the parameter's name may be omitted: `loss=1%` is `loss_percent=1`.
 
-use super::points::{DATA_BYTES, RECORDS_MAX, keys_of_files};
+use super::load::{LOAD_SHARE, OPERATIONS_MIN};
+use super::points::{CACHE_SHARE, DATA_BYTES, RECORDS_MAX, keys_of_files};
 use super::{SpecError, unknown_key};
 use crate::model::parameters::{Parameter, Parameters};
 use crate::model::sites::site_list;
+use crate::text;
 use distkv_bench::units::{self, Unit};
 use std::collections::BTreeSet;
 use thiserror::Error;
@@ -29,6 +31,8 @@ pub(super) enum TypeError {
     Repeats,
     #[error("it must be a whole number above 0")]
     Count,
+    #[error("it must be a share above 0, such as 30%")]
+    Share,
     #[error(transparent)]
     Mismatch(serde_json::Error),
     /// A parameter with a unit has a text as its value.
@@ -43,7 +47,9 @@ impl Assignment {
         let values = self.values.iter().map(|value| serde_json::json!(value));
         let mut terms: Vec<String> = values.map(|value| parameter.term(&value)).collect();
         terms.retain(|term| !term.is_empty());
-        if terms.is_empty() { format!("no {}", parameter.name_text()) } else { terms.join(" or ") }
+        let either = |others: String, last: String| text!("list-or", others = others, last = last);
+        let none = || text!("title-change-to-none", parameter = parameter.name_text());
+        terms.into_iter().reduce(either).unwrap_or_else(none)
     }
 
     pub(super) fn parse(text: &str) -> Result<Self, SpecError> {
@@ -157,7 +163,11 @@ pub(super) fn check_type(key: &str, value: &toml::Value) -> Result<(), TypeError
         let is_count = count.is_some_and(|count| count > 0);
         return if is_count { Ok(()) } else { Err(TypeError::Repeats) };
     }
-    if [DATA_BYTES, RECORDS_MAX].contains(&key) {
+    if [CACHE_SHARE, LOAD_SHARE].contains(&key) {
+        let is_share = serde_json::json!(value).as_f64().is_some_and(|share| share > 0.0);
+        return if is_share { Ok(()) } else { Err(TypeError::Share) };
+    }
+    if [DATA_BYTES, RECORDS_MAX, OPERATIONS_MIN].contains(&key) {
         let is_count = value.as_integer().is_some_and(|count| count > 0);
         return if is_count { Ok(()) } else { Err(TypeError::Count) };
     }
@@ -209,7 +219,7 @@ pub(super) fn convert_units(key: &str, value: &mut toml::Value) {
 }
 
 /// An integer if the number is whole, because most parameters accept only integers.
-fn shortest(number: f64) -> toml::Value {
+pub(super) fn shortest(number: f64) -> toml::Value {
     // Multiplication by a factor such as 0.01 leaves an error in the last digit.
     let number = if number.fract() == 0.0 { number } else { (number * 1e9).round() / 1e9 };
     #[expect(clippy::cast_possible_truncation, reason = "it is whole, and in range")]

@@ -2,6 +2,7 @@
 
 use super::defaults::PointSource;
 use super::folder::{DEFAULT_EXPERIMENTS_DIR, ENGINEERING};
+use super::study::Study;
 use super::{BUILT_IN, Experiment, SpecError};
 use crate::model::parallel;
 use std::ffi::OsStr;
@@ -10,12 +11,15 @@ use std::path::Path;
 impl Experiment {
     /// Returns the built-in experiments in their order.
     pub fn built_in() -> Result<Vec<Self>, SpecError> {
-        Self::built_in_for(PointSource::File)
+        Self::built_in_for(&Study::default(), PointSource::File)
     }
 
-    pub(super) fn built_in_for(source: PointSource<'_>) -> Result<Vec<Self>, SpecError> {
+    pub(super) fn built_in_for(
+        study: &Study,
+        source: PointSource<'_>,
+    ) -> Result<Vec<Self>, SpecError> {
         let parsed = parallel::try_map(BUILT_IN, |(file, text)| {
-            Self::from_toml(file, text)?.with_supplement(source)
+            Self::from_toml(file, text)?.with_supplement(study, source)
         })?;
         Ok(in_order(parsed.into_iter().flatten().collect(), Path::new(DEFAULT_EXPERIMENTS_DIR)))
     }

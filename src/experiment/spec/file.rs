@@ -5,6 +5,7 @@ use super::defaults::PointSource;
 use super::figure::FigureSpec;
 use super::panel::Panel;
 use super::selection::SECTION_PREFIX;
+use super::study::Study;
 use super::{DiskFailures, Experiment, SpecError, points, stored_keys, unknown_key};
 use distkv_store::system::quoting::one_line;
 use serde::Deserialize;
@@ -14,7 +15,7 @@ use toml::de::{DeTable, Deserializer};
 impl Experiment {
     /// Parses the text of an experiment file, and returns its main experiment.
     pub fn parse(file: &str, text: &str) -> Result<Self, SpecError> {
-        Self::from_toml(file, text)?.completed(PointSource::File)
+        Self::from_toml(file, text)?.completed(&Study::default(), PointSource::File)
     }
 
     /// The experiment as it is written, without the defaults that follow from its points.
@@ -32,9 +33,15 @@ impl Experiment {
         Ok(Self { file: file.to_owned(), is_section, has_repeats, has_figures, ..written })
     }
 
-    /// Checks the experiment, converts its units and fills in its defaults.
-    pub(super) fn completed(mut self, source: PointSource<'_>) -> Result<Self, SpecError> {
+    /// Checks the experiment, fits it to its `study`, converts its units and fills in its defaults.
+    pub(super) fn completed(
+        mut self,
+        study: &Study,
+        source: PointSource<'_>,
+    ) -> Result<Self, SpecError> {
         self.check_keys()?;
+        self.fit_to(study);
+        self.resolve_texts();
         self.title = one_line(&self.title);
         self.claim = one_line(&self.claim);
         self.question = self.question.as_deref().map(one_line);

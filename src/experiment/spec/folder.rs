@@ -2,7 +2,8 @@
 
 use super::catalogue::in_order;
 use super::defaults::PointSource;
-use super::{Experiment, SpecError};
+use super::study::{Study, is_study_file};
+use super::{Experiment, SpecError, sections};
 use crate::model::calibration::Calibration;
 use crate::model::parallel;
 use crate::model::trial::Trial;
@@ -31,13 +32,21 @@ impl Experiment {
     /// The path is a single file or a directory, whose subdirectory `engineering` is included. If
     /// the directory does not exist, or holds only a calibration or predictions, the built-in
     /// experiments are used. Experiment files can thus be changed or added without rebuilding the
-    /// binary.
+    /// binary. A directory with a study has the sections that the study lists.
     ///
     /// # Errors
     /// Returns a [`SpecError`] as [`Experiment::parse`] does, and also if a file cannot be read, a
     /// directory has no experiment, or two experiments have the same id.
     pub fn all_in(path: &Path) -> Result<Vec<Self>, SpecError> {
-        let mut experiments = Self::read_all(path, PointSource::File)?;
+        Self::of_study(path, &Study::at(path)?)
+    }
+
+    /// Like [`Self::all_in`], with a `study` that options may have changed.
+    ///
+    /// # Errors
+    /// Those of [`Self::all_in`].
+    pub fn of_study(path: &Path, study: &Study) -> Result<Vec<Self>, SpecError> {
+        let mut experiments = Self::read_all(path, study, PointSource::File)?;
         let calibration = folder_of(path).join(CALIBRATION_FILE);
         if calibration.is_file() {
             let read = Calibration::read(&calibration);
@@ -52,24 +61,39 @@ impl Experiment {
     /// Like [`Self::all_in`], for presenting the `trials` of a run, which decide the default figures.
     ///
     /// It expands no experiment and reads no workload, so the result is not for planning a run.
-    pub fn all_for(path: &Path, trials: &[&Trial]) -> Result<Vec<Self>, SpecError> {
-        Self::read_all(path, PointSource::Measured(trials))
+    pub fn all_for(path: &Path, study: &Study, trials: &[&Trial]) -> Result<Vec<Self>, SpecError> {
+        Self::read_all(path, study, PointSource::Measured(trials))
     }
 
-    fn read_all(path: &Path, source: PointSource<'_>) -> Result<Vec<Self>, SpecError> {
+    fn read_all(
+        path: &Path,
+        study: &Study,
+        source: PointSource<'_>,
+    ) -> Result<Vec<Self>, SpecError> {
         let files = files_of(path)?;
-        let experiments = if files.is_empty() {
-            Self::built_in_for(source)?
-        } else {
-            let parsed = parallel::try_map(&files, |file| read(file)?.with_supplement(source))?;
-            in_order(parsed.into_iter().flatten().collect(), path)
+        let written = match &study.sections {
+            Some(listed) if path.is_dir() => sections::listed_in(path, listed, &files, source)?,
+            Some(listed) => vec![sections::single(path, listed)?],
+            None if files.is_empty() => return Self::built_in_for(study, source),
+            None => parallel::try_map(&files, |file| read(file))?,
         };
+        let parsed = parallel::try_map(written, |one| one.with_supplement(study, source))?;
+        let experiments = in_order(parsed.into_iter().flatten().collect(), path);
         check_ids(&experiments)?;
         Ok(experiments)
     }
 }
 
-fn read(file: &Path) -> Result<Experiment, SpecError> {
+/// Returns the directory of a study if `path` is its file, and otherwise `path`.
+pub fn without_study_file(path: &Path) -> &Path {
+    match path.parent() {
+        Some(folder) if is_study_file(path) && folder.as_os_str().is_empty() => Path::new("."),
+        Some(folder) if is_study_file(path) => folder,
+        Some(_) | None => path,
+    }
+}
+
+pub(super) fn read(file: &Path) -> Result<Experiment, SpecError> {
     let text = distkv_store::system::text::read(file).map_err(|error| unreadable(file, &error))?;
     Experiment::from_toml(&file.display().to_string(), &text)
 }
@@ -97,11 +121,12 @@ fn files_of(path: &Path) -> Result<Vec<PathBuf>, SpecError> {
         let entries = entries.map_err(|error| unreadable(folder, &error))?;
         files.extend(entries.iter().map(std::fs::DirEntry::path).filter(|file| is_toml(file)));
     }
+    let has_study = files.extract_if(.., |file| is_study_file(file)).count() > 0;
     files.sort();
     // A folder from `distkv calibrate` has costs but no experiments. The default folder may belong
     // to something else, so it may be empty, too.
     let is_for_built_in =
-        [CALIBRATION_FILE, CLAIMS_FILE].iter().any(|name| path.join(name).is_file());
+        has_study || [CALIBRATION_FILE, CLAIMS_FILE].iter().any(|name| path.join(name).is_file());
     if files.is_empty() && !is_for_built_in && path != Path::new(DEFAULT_EXPERIMENTS_DIR) {
         let reason = "no experiment (*.toml) in this directory".to_owned();
         return Err(SpecError::Value { file: path.display().to_string(), reason });
@@ -110,7 +135,7 @@ fn files_of(path: &Path) -> Result<Vec<PathBuf>, SpecError> {
 }
 
 /// True for a `*.toml` file that is not hidden: macOS and editors leave hidden copies behind.
-fn is_toml(path: &Path) -> bool {
+pub(super) fn is_toml(path: &Path) -> bool {
     let name = path.file_name().unwrap_or_default().as_encoded_bytes();
     !name.starts_with(b".") && path.extension().is_some_and(|extension| extension == "toml")
 }
@@ -133,7 +158,7 @@ fn check_ids(experiments: &[Experiment]) -> Result<(), SpecError> {
     Ok(())
 }
 
-fn unreadable(file: &Path, error: &dyn std::fmt::Display) -> SpecError {
+pub(super) fn unreadable(file: &Path, error: &dyn std::fmt::Display) -> SpecError {
     SpecError::Syntax { file: file.display().to_string(), reason: error.to_string() }
 }
 

@@ -4,6 +4,7 @@
 
 use super::Experiment;
 use super::points::Combination;
+use super::study::Study;
 use crate::model::cost::CostModel;
 use crate::model::parameters::{Parameter, Parameters};
 use crate::model::trial::{Shaper, TrialKind, TrialTarget, has_values};
@@ -13,7 +14,15 @@ use toml::Value;
 impl Experiment {
     /// A line for each parameter that some sort of its trials would ignore.
     pub(crate) fn ignored(&self) -> Vec<String> {
-        ignored(&self.id, &self.readable_combinations().unwrap_or_default())
+        let mut combinations = self.readable_combinations().unwrap_or_default();
+        // Every study has these keys, whether or not a section needs them.
+        let usual = Study::default().setting;
+        for Combination { table, .. } in &mut combinations {
+            table.retain(|key, value| {
+                !usual.contains_key(key) || self.setting.get(key) != Some(value)
+            });
+        }
+        ignored(&self.id, &combinations)
     }
 }
 

@@ -1,16 +1,18 @@
-//! Copies the experiments, workloads, claims, prices and costs of a run into its folder of results,
-//! so that the folder can be used without the originals.
+//! Copies the study, text, experiments, workloads, claims, prices and costs of a run into its folder
+//! of results, so that the folder can be used without the originals.
 //!
 //! `definitions/` has a folder for each path of experiments that was run. The originals are used
 //! while they exist and the results have not been moved, so that edits take effect. Otherwise the
 //! copies are used.
 
-use super::folder::{CALIBRATION_FILE, DEFAULT_EXPERIMENTS_DIR, folder_of};
+use super::folder::{CALIBRATION_FILE, DEFAULT_EXPERIMENTS_DIR, folder_of, is_toml};
+use super::study::{RECORD, Study};
 use super::traces::kept_name;
-use super::{BUILT_IN, BUILT_IN_CLAIMS, BUILT_IN_PRICES, Experiment, supplement};
+use super::{BUILT_IN, BUILT_IN_CLAIMS, BUILT_IN_PRICES, Experiment, SpecError, supplement};
+use crate::language;
 use crate::model::calibration::Calibration;
 use crate::model::trial::{CALIBRATION, Parameters, Trial};
-use crate::results::atomic_file::{ResultError, write_generated};
+use crate::results::atomic_file::{ResultError, remove_generated, write_generated};
 use crate::results::files::PACK_BYTES_MAX;
 
 use distkv_store::system::quoting::file_name_part;
@@ -42,16 +44,42 @@ pub fn in_place_of(out: &Path, given: &Path) -> Option<PathBuf> {
         // The only copy that older versions made is the file of a sweep.
         Err(_) => beside == Path::new(super::sweep::FILE),
     };
-    let has_original = given == Path::new(DEFAULT_EXPERIMENTS_DIR) || given.exists();
+    let has_original = if given == Path::new(DEFAULT_EXPERIMENTS_DIR) {
+        // The sections of versions without studies had other points.
+        out.join(&copies).join(RECORD).is_file()
+    } else {
+        given.exists()
+    };
     let copy = if out.join(&beside).is_file() { beside } else { copies };
     ((is_moved || !has_original) && out.join(&copy).exists()).then_some(copy)
+}
+
+/// The study with which the run in `out` is presented, if its experiments are read from `path`.
+///
+/// The setting is that of the trials, which were run from the path `given`.
+///
+/// # Errors
+/// Fails if the study or the run's record of it cannot be read.
+pub fn study_of(out: &Path, given: &Path, path: &Path) -> Result<Study, SpecError> {
+    let present = Study::at(path)?;
+    for folder in std::iter::once(out.join(copies_of(given))).chain(folders(out)) {
+        if let Some(recorded) = Study::recorded_in(&folder)? {
+            return Ok(Study { sections: present.sections, ..recorded });
+        }
+    }
+    Ok(present)
+}
+
+/// The studies of all runs in `out`.
+pub(crate) fn studies(out: &Path) -> Vec<Study> {
+    folders(out).flat_map(|folder| Study::recorded_in(&folder)).flatten().collect()
 }
 
 /// The experiments of the run in `out` that now have one of the `ids`, each with that id. An
 /// experiment is recognised by the name of its file, and a supplement by that of its section.
 pub fn renamed(out: &Path, ids: &BTreeSet<&str>) -> BTreeMap<String, String> {
     let mut renamed = BTreeMap::new();
-    for copy in folders(out).flat_map(|folder| Experiment::all_for(&folder, &[])).flatten() {
+    for copy in folders(out).flat_map(|folder| copies_in(&folder)) {
         let names = [copy.name().to_owned(), supplement::id_of(copy.name())];
         if !ids.contains(copy.id.as_str())
             && let Some(present) = names.into_iter().find(|name| ids.contains(name.as_str()))
@@ -66,6 +94,7 @@ pub fn renamed(out: &Path, ids: &BTreeSet<&str>) -> BTreeMap<String, String> {
 pub(crate) fn write(
     out: &Path,
     given: &Path,
+    study: &Study,
     experiments: &[Experiment],
     trials: &[Trial],
 ) -> Result<(), ResultError> {
@@ -85,8 +114,11 @@ pub(crate) fn write(
     if copy.is_ok_and(|copy| trials.iter().any(|trial| trial.config.costs == Some(copy.costs))) {
         files.remove(CALIBRATION_FILE);
     }
-    let mut earlier = Experiment::all_for(&to, &[]).unwrap_or_default();
-    earlier.retain(|copy| Path::new(&copy.file).starts_with(&to));
+    match text::read(&folder_of(given).join(language::FILE)) {
+        Ok(catalogue) => files.extend([(language::FILE.to_owned(), catalogue.into_bytes())]),
+        Err(_) => remove_generated(&to.join(language::FILE))?,
+    }
+    let earlier = copies_in(&to);
     for experiment in experiments {
         if !trials.iter().any(|trial| trial.experiment == experiment.id) {
             continue;
@@ -114,7 +146,28 @@ pub(crate) fn write(
     for (name, bytes) in files {
         write_within(&to, &name, &bytes)?;
     }
-    Ok(())
+    write_record(&to, study)
+}
+
+/// Records `study` in the folder of copies `to`, with only those files as sections that are there.
+fn write_record(to: &Path, study: &Study) -> Result<(), ResultError> {
+    let mut study = study.clone();
+    if let Some(sections) = &mut study.sections {
+        sections.retain_mut(|name| {
+            if let Some((_, file)) = name.rsplit_once('/') {
+                *name = file.to_owned();
+            }
+            !is_toml(Path::new(name)) || to.join(name).is_file()
+        });
+    }
+    write_generated(&to.join(RECORD), format!("{}\n", serde_json::json!(study)).as_bytes())
+}
+
+/// All experiments in a `folder` of copies; none if one of them cannot be read.
+fn copies_in(folder: &Path) -> Vec<Experiment> {
+    let mut copies = Experiment::all_for(folder, &Study::default(), &[]).unwrap_or_default();
+    copies.retain(|copy| Path::new(&copy.file).starts_with(folder));
+    copies
 }
 
 /// The name for the copy of `experiment` among the `earlier` copies. Each id has one file, whatever

@@ -1,8 +1,8 @@
 //! Reads experiment files, applies a profile and `--set` to them, and expands them into trials.
 //!
-//! Every key is a field of [`Parameters`], `data_bytes` or `records_max`. An unknown key is an
-//! error that names the file and the key. The trials are the cross product of the axes and the
-//! cases, where a case is a table that sets several keys at once.
+//! Every key is a field of [`Parameters`], or one from which such a field follows, as `data_bytes`
+//! is. An unknown key is an error that names the file and the key. The trials are the cross product of
+//! the axes and the cases, where a case is a table that sets several keys at once.
 
 pub(super) mod assignment;
 mod break_even;
@@ -18,15 +18,22 @@ mod ignored;
 pub mod kept;
 mod layout;
 pub(super) mod limits;
+mod load;
 pub mod overrides;
 pub mod panel;
 mod point_error;
 mod points;
+mod roles;
+mod sections;
 pub(crate) mod selection;
 mod sites;
 mod stored_keys;
+pub mod study;
+#[cfg(test)]
+mod study_tests;
 mod supplement;
 pub(crate) mod sweep;
+mod texts;
 pub(crate) mod traces;
 pub(super) mod values;
 pub mod wording;
@@ -34,6 +41,7 @@ pub mod wording;
 use crate::model::parameters::PARAMETERS;
 use crate::model::spelling::suggestion;
 use crate::model::trial::{Parameters, Trial};
+use crate::text;
 pub use assignment::sets_repeats;
 use assignment::{Assignment, REPEATS};
 pub use disks::DiskFailures;
@@ -93,6 +101,14 @@ pub struct Experiment {
     /// Whether it is a section of the evaluation chapter. Sections precede all other experiments.
     #[serde(skip)]
     pub is_section: bool,
+    /// Whether its points take the parameters that they lack from the setting of the study.
+    pub follows_setting: Option<bool>,
+    /// These parameters; empty unless it follows the setting.
+    #[serde(skip)]
+    pub setting: Values,
+    /// The policy under evaluation, if it is a section.
+    #[serde(skip)]
+    pub system: Option<String>,
     /// The place of its answer in the summary of the chapter. The first also supplies the figure.
     pub headline: Option<u32>,
     /// Whether the file is in the subdirectory `engineering`, and therefore runs only when it is
@@ -273,6 +289,11 @@ impl Experiment {
         for case in &mut self.cases {
             case.remove(&key);
         }
+        if key == "duration_ms" {
+            for table in self.cases.iter_mut().chain([&mut self.fixed]) {
+                table.remove(load::OPERATIONS_MIN);
+            }
+        }
         if values.len() > 1 {
             self.fixed.remove(&key);
             self.axes.insert(key, values);
@@ -353,7 +374,10 @@ impl Experiment {
             for Assignment { key, values, .. } in &set {
                 if values.len() > 1 {
                     figure.tell_apart(key);
-                } else if let Some(pinned) = figure.only.get_mut(key) {
+                } else if !figure.panels.iter().any(|panel| panel.except.contains_key(key))
+                    && let Some(pinned) = figure.only.get_mut(key)
+                {
+                    // Otherwise the other panel shows these trials.
                     pinned.clone_from(&values[0]);
                 }
             }
@@ -361,10 +385,18 @@ impl Experiment {
                 kept.push(figure);
             }
         }
-        let changes: Vec<String> = set.iter().map(Assignment::phrase).collect();
-        for figure in &mut kept {
-            figure.title =
-                format!("{}, changed to {}", figure.title, one_line(&changes.join(" and ")));
+        if !self.has_general_text() {
+            let both =
+                |others: String, last: String| text!("list-last", others = others, last = last);
+            let changes =
+                one_line(&set.iter().map(Assignment::phrase).reduce(both).unwrap_or_default());
+            for figure in &mut kept {
+                figure.title = text!("title-changed", title = &figure.title, changes = &changes);
+            }
+        }
+        if self.is_beside_thesis {
+            // The remark describes the setup of the thesis.
+            self.remark = None;
         }
         self.figures = kept;
         self.overridden = assignments.to_vec();

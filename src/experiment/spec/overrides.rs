@@ -29,10 +29,7 @@ impl Overrides {
 
     /// A suffix for the name of the results directory; empty if all trials are those of the files.
     pub(crate) fn suffix(&self) -> String {
-        let plain = |c: char| if c.is_alphanumeric() || "=+._".contains(c) { c } else { '_' };
-        let all = self.0.values().next().into_iter().flatten();
-        let name = all.map(|text| format!("-{}", text.chars().map(plain).collect::<String>()));
-        name.collect::<String>().chars().take(NAME_CHARS_MAX).collect()
+        name_suffix(self.0.values().next().into_iter().flatten())
     }
 
     /// Reads the overrides that are stored in the results directory `dir`.
@@ -110,6 +107,14 @@ impl Overrides {
             }
         }
     }
+}
+
+/// The `assignments` as the end of a directory's name.
+pub(crate) fn name_suffix(assignments: impl Iterator<Item = impl AsRef<str>>) -> String {
+    let plain = |c: char| if c.is_alphanumeric() || "=+._".contains(c) { c } else { '_' };
+    let parts = assignments.map(|text| text.as_ref().chars().map(plain).collect::<String>());
+    let name: String = parts.map(|part| format!("-{part}")).collect();
+    name.chars().take(NAME_CHARS_MAX).collect()
 }
 
 /// The assignments in a normal form, without `repeats`. If a key occurs several times, its last

@@ -2,12 +2,13 @@
 //! from its parameters.
 
 use super::assignment::{Assignment, check_type};
+use super::load::{LOAD_SHARE, OPERATIONS_MIN};
 use super::point_error::PointError;
 use super::{Experiment, SpecError, Values, parameter_names};
 use crate::model::parallel;
 use crate::model::trial::faults::Fault;
 use crate::model::trial::{Parameters, STORE_NAMES, TrialKind, workload};
-use distkv_bench::{OfferedLoad, TraceFacts, Workload, WorkloadWarning};
+use distkv_bench::{OfferedLoad, TraceFacts, Workload, WorkloadWarning, nearest_count};
 use distkv_core::netem::LinkModel;
 use distkv_core::types::Code;
 use std::collections::BTreeSet;
@@ -19,6 +20,9 @@ use toml::Value;
 pub(super) const DATA_BYTES: &str = "data_bytes";
 /// The most records that follow from [`DATA_BYTES`] or from a workload's file.
 pub(super) const RECORDS_MAX: &str = "records_max";
+
+/// The size of a node's cache, as a share of the data.
+pub(super) const CACHE_SHARE: &str = "cache_share";
 
 /// A combination of an experiment's parameters, and the point that follows from it.
 #[derive(Clone, Debug)]
@@ -34,9 +38,10 @@ struct WorkloadContents {
     trace: Option<TraceFacts>,
 }
 
-/// The parameters of trials, and the keys from which `records` follows.
+/// The parameters of trials, and the keys from which some of them follow.
 pub(super) fn keys_of_files() -> BTreeSet<String> {
-    parameter_names().into_iter().chain([DATA_BYTES, RECORDS_MAX].map(str::to_owned)).collect()
+    let sources = [DATA_BYTES, RECORDS_MAX, CACHE_SHARE, LOAD_SHARE, OPERATIONS_MIN];
+    parameter_names().into_iter().chain(sources.map(str::to_owned)).collect()
 }
 
 impl Experiment {
@@ -57,7 +62,7 @@ impl Experiment {
             .collect()
     }
 
-    /// The parameters of each point, as they are written.
+    /// The parameters of each point, as they are written or follow from the study.
     pub(super) fn combinations(&self) -> Result<Vec<Values>, SpecError> {
         self.check_size()?;
         let mut tables = self.tables();
@@ -67,7 +72,8 @@ impl Experiment {
                 .flat_map(|table| values.iter().map(|value| with(table, key, value.clone())));
             tables = extended.collect();
         }
-        Ok(tables)
+        let tables = tables.into_iter().filter_map(|table| self.with_setting(table));
+        Ok(self.with_loads(tables.collect()))
     }
 
     /// The distinct points. One that cannot be run is an error.
@@ -135,11 +141,19 @@ impl Experiment {
         if let Some(named) = &named {
             complete_clients(&mut table, named)?;
         }
+        let cache_share = take_share(&mut table, CACHE_SHARE)?;
         let mut point = read_parameters(&table)?;
         point.workload_file = contents.file;
         point.trace = contents.trace;
         complete_links(&mut point, &table);
         point.normalise();
+        if let Some(share) = cache_share
+            && !table.contains_key("cache_bytes")
+            && point.measures_distkv()
+        {
+            let data_bytes = point.records as f64 * point.value_bytes as f64;
+            point.cache_bytes = nearest_count(share * data_bytes);
+        }
         Ok(point)
     }
 
@@ -199,7 +213,7 @@ pub(super) fn read_workload(
 }
 
 /// The value of `key` as JSON, in which an integer can also be read as a float. Null if it is missing.
-fn number(table: &Values, key: &str) -> serde_json::Value {
+pub(super) fn number(table: &Values, key: &str) -> serde_json::Value {
     serde_json::json!(table.get(key))
 }
 
@@ -256,7 +270,7 @@ fn complete_links(point: &mut Parameters, table: &Values) {
 
 /// Lets the nodes follow from the code, or the code with k = F + 1 from the nodes. A store with a name
 /// of the user's has full copies unless it is given a code.
-fn complete_cluster(table: &mut Values) {
+pub(super) fn complete_cluster(table: &mut Values) {
     if table.get("kind").and_then(Value::as_str) == Some("codec") {
         return;
     }
@@ -301,6 +315,13 @@ fn take_count(table: &mut Values, key: &str) -> Result<Option<u64>, PointError> 
     let Some(value) = table.remove(key) else { return Ok(None) };
     check_value(key, &value)?;
     Ok(count(&value))
+}
+
+/// Removes the share `key`, which is no parameter of trials, from `table`.
+fn take_share(table: &mut Values, key: &str) -> Result<Option<f64>, PointError> {
+    let Some(value) = table.remove(key) else { return Ok(None) };
+    check_value(key, &value)?;
+    Ok(serde_json::json!(value).as_f64())
 }
 
 fn count(value: &Value) -> Option<u64> {

@@ -4,6 +4,7 @@
 //! than those of the file's experiment, and enter none of its figures, tables or sentences.
 
 use super::defaults::PointSource;
+use super::study::Study;
 use super::{Experiment, Profile, SpecError, Values, first_round};
 use crate::model::metric::Metric;
 use serde::Deserialize;
@@ -22,8 +23,12 @@ pub struct Supplement {
 
 impl Experiment {
     /// Completes the experiment of a file, and returns it with that of its supplement, if any.
-    pub(super) fn with_supplement(self, source: PointSource<'_>) -> Result<Vec<Self>, SpecError> {
-        let mut main = self.completed(source)?;
+    pub(super) fn with_supplement(
+        self,
+        study: &Study,
+        source: PointSource<'_>,
+    ) -> Result<Vec<Self>, SpecError> {
+        let mut main = self.completed(study, source)?;
         let Some(Supplement { turns, fixed, axes, cases, claims }) = main.supplement.take() else {
             return Ok(vec![main]);
         };
@@ -48,7 +53,7 @@ impl Experiment {
             claims,
             ..Self::default()
         };
-        Ok(vec![main, supplement.completed(source)?])
+        Ok(vec![main, supplement.completed(&Study::default(), source)?])
     }
 }
 
@@ -68,7 +73,8 @@ mod tests {
 
     fn parsed(block: &str) -> Result<Vec<Experiment>, SpecError> {
         let text = format!("id = 'chapter-x'\nfixed.clients = 3\n[supplement]\n{block}");
-        Experiment::from_toml("x.toml", &text)?.with_supplement(PointSource::File)
+        Experiment::from_toml("x.toml", &text)?
+            .with_supplement(&Study::default(), PointSource::File)
     }
 
     #[test]

@@ -64,13 +64,6 @@ const BLANKS: [&str; 17] = [
     "others_at",
 ];
 
-impl Experiment {
-    /// True if its sentences name no fixed conditions, so that they also hold after `--set`.
-    pub const fn has_general_text(&self) -> bool {
-        self.is_section
-    }
-}
-
 impl Wording {
     /// Refuses a figure, a parameter or a blank that `experiment` does not have.
     pub(super) fn check(&self, experiment: &Experiment) -> Result<(), String> {

@@ -27,11 +27,25 @@ pub struct Definitions {
     pub(crate) prices: Prices,
 }
 
+/// The trials in the directory of a run, and a path of experiments that they were run from.
+#[derive(Clone, Copy)]
+struct Measured<'a> {
+    dir: &'a Path,
+    given: &'a Path,
+    trials: &'a [&'a PlannedTrial],
+}
+
 impl Definitions {
     /// Reads the experiments at `path`, together with the accompanying predictions and prices, or
     /// the built-in ones if there are none.
     pub fn read(path: &Path) -> Result<Self, FolderError> {
         Self::with_claims(path, Experiment::all_in(path)?)
+    }
+
+    /// Like [`Self::read`], for the experiments and the setting of `request`.
+    pub fn for_request(request: &Request) -> Result<Self, FolderError> {
+        let path = &request.experiments;
+        Self::with_claims(path, Experiment::of_study(path, &request.study()?)?)
     }
 
     /// Reads the prices that accompany the experiments at `path`, or the built-in prices if there
@@ -100,9 +114,10 @@ impl Definitions {
         Ok(())
     }
 
-    /// Like [`Self::read`], for presenting `trials`.
-    fn read_for(path: &Path, trials: &[&PlannedTrial]) -> Result<Self, FolderError> {
-        Self::with_claims(path, Experiment::all_for(path, trials)?)
+    /// Like [`Self::read`], for presenting the trials of a `run`.
+    fn read_for(path: &Path, run: Measured<'_>) -> Result<Self, FolderError> {
+        let study = kept::study_of(run.dir, run.given, path)?;
+        Self::with_claims(path, Experiment::all_for(path, &study, run.trials)?)
     }
 
     /// Adds the predictions and the prices to the `experiments` at `path`.
@@ -132,8 +147,9 @@ impl Definitions {
         notice: &dyn Fn(&str),
     ) -> Result<Self, FolderError> {
         let trials: Vec<&PlannedTrial> = trials.iter().map(|trial| &trial.result().trial).collect();
+        let run_from = |given| Measured { dir, given, trials: &trials };
         if let Some(path) = given {
-            return Self::read_for(path, &trials);
+            return Self::read_for(path, run_from(path));
         }
         let default_dir = Path::new(DEFAULT_EXPERIMENTS_DIR);
         let state = RunState::read(dir)?;
@@ -154,7 +170,7 @@ impl Definitions {
         for &path in &paths {
             let copy = kept::in_place_of(dir, path).map(|copy| dir.join(copy));
             let Some(mut found) =
-                Self::read_or_default(copy.as_deref().unwrap_or(path), &trials, notice)
+                Self::read_or_default(copy.as_deref().unwrap_or(path), run_from(path), notice)
             else {
                 continue;
             };
@@ -171,7 +187,7 @@ impl Definitions {
             let lacking: Vec<&str> =
                 paths_by_id.iter().filter(|(_, own)| **own == path).map(|(id, _)| *id).collect();
             if !lacking.is_empty()
-                && let Ok(copy) = Self::read_for(&dir.join(kept::copies_of(path)), &trials)
+                && let Ok(copy) = Self::read_for(&dir.join(kept::copies_of(path)), run_from(path))
             {
                 definitions.adopt_from_copy(copy, &lacking);
             }
@@ -181,21 +197,17 @@ impl Definitions {
     }
 
     /// The definitions at `path` or, if it is missing or broken, those at the default path.
-    fn read_or_default(
-        path: &Path,
-        trials: &[&PlannedTrial],
-        notice: &dyn Fn(&str),
-    ) -> Option<Self> {
+    fn read_or_default(path: &Path, run: Measured<'_>, notice: &dyn Fn(&str)) -> Option<Self> {
         let default_dir = Path::new(DEFAULT_EXPERIMENTS_DIR);
         if path == default_dir || path.exists() {
-            match Self::read_for(path, trials) {
+            match Self::read_for(path, run) {
                 Ok(definitions) => return Some(definitions),
                 Err(error) => notice(&error.to_string()),
             }
         } else {
             notice(&format!("{}: not found", path.display()));
         }
-        if path == default_dir { None } else { Self::read_or_default(default_dir, trials, notice) }
+        if path == default_dir { None } else { Self::read_or_default(default_dir, run, notice) }
     }
 
     /// Takes from `other` all about the experiments whose id `is_wanted`.

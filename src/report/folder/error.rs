@@ -17,6 +17,8 @@ pub enum FolderError {
     #[error(transparent)]
     Spec(#[from] SpecError),
     #[error(transparent)]
+    Text(#[from] distkv_experiment::language::CatalogueError),
+    #[error(transparent)]
     Claims(#[from] ClaimsFileError),
     #[error(transparent)]
     File(#[from] ResultError),

@@ -3,10 +3,10 @@
 //! Invariant: nothing is drawn while a trial measures, and the report is on the disk before the
 //! next trial starts. The files of single figures are written only at the end of the run.
 
-use super::{Definitions, FolderError, RunFolder};
+use super::{Definitions, FolderError, RunFolder, catalogue_of_run};
 use crate::model::{CLAIM_REPEATS, Given, RunState, Unfinished, option_value, option_values};
 use distkv_experiment::atomic_file::ResultError;
-use distkv_experiment::{Experiment, Plan, Trial, TrialResult};
+use distkv_experiment::{Experiment, Plan, Trial, TrialResult, study};
 use std::collections::BTreeSet;
 use std::time::{Duration, Instant};
 
@@ -108,6 +108,7 @@ impl<'a> LiveReport<'a> {
     }
 
     fn draw(&self) -> Result<(), FolderError> {
+        let _text = catalogue_of_run(&self.plan.out, None, &|_| ())?.enter();
         let folder = RunFolder::read(&self.plan.out, None, self.plan.drawn(), &|_| ())?;
         folder.decide()?;
         folder.draw_progress()
@@ -118,7 +119,8 @@ impl<'a> LiveReport<'a> {
 /// of its points, otherwise `later`. Both get the larger number of repeats for predictions.
 fn merged_options(experiment: &Experiment, later: &[Given], earlier: &[Given]) -> Vec<Given> {
     let is_same = |name: &str| option_values(later, name) == option_values(earlier, name);
-    if !["--profile", "--experiments", "--seed", "--hosts"].into_iter().all(is_same) {
+    let deciding = ["--profile", "--experiments", "--seed", "--hosts"];
+    if !deciding.into_iter().chain(study::OPTIONS).all(is_same) {
         return later.to_vec();
     }
     let later_points = selected_points(experiment, later);

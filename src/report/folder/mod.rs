@@ -15,6 +15,7 @@ mod read;
 mod selection;
 #[cfg(test)]
 mod tests;
+mod text;
 mod verdicts;
 mod wishes;
 
@@ -25,6 +26,7 @@ pub use draw::{Drawn, Wanted};
 pub use error::FolderError;
 pub use explain::ExplainError;
 pub use live::LiveReport;
+pub use text::{catalogue_at, catalogue_of_run};
 
 use crate::trials::Trial;
 use distkv_experiment::effort::Efforts;

@@ -5,6 +5,7 @@ use crate::analysis::predictions::{Prediction, claims_json, decide};
 use crate::output::claims::{checks_md, claims_md};
 use crate::points::PointTable;
 use distkv_experiment::atomic_file::{ResultError, write_generated};
+use distkv_experiment::language::Catalogue;
 use std::io::ErrorKind;
 use std::path::Path;
 
@@ -16,6 +17,8 @@ impl RunFolder<'_> {
     /// with overrides are ignored. An experiment whose file and predictions are gone keeps its
     /// stored verdicts, until another experiment decides predictions of the same names.
     pub fn decide(&self) -> Result<[String; 2], FolderError> {
+        // Other runs are compared with these files.
+        let _text = Catalogue::english().enter();
         let Definitions { experiments, claims, .. } = &self.definitions;
         let as_written =
             self.trials.iter().filter(|trial| !self.overrides.is_of(trial.experiment()));

@@ -100,7 +100,7 @@ impl Bottleneck {
         // More clients have been tried at a peak, unless the harness has ended its search.
         let is_cut = run.numbers.get(quantity::SEARCH_CUT_COUNT).is_some_and(|cut| *cut > 0.0);
         let is_peak = trial.peak && trial.clients_max == 0 && run.clients().is_some();
-        let latency = Latency::new(trial, model, run).filter(|_| !is_peak || is_cut);
+        let latency = if is_peak && !is_cut { None } else { Latency::new(trial, model, run) };
         // Batches grow with the load, so cores and disks can be busy long before they are the
         // limit.
         if latency.as_ref().is_some_and(Latency::is_on_the_network) {

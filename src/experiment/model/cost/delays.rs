@@ -39,7 +39,8 @@ impl CostModel<'_> {
     fn least_distances_ms(&self) -> Option<[f64; 2]> {
         let (trial, all) = (self.trial, self.distances.as_ref()?);
         let leader = trial.leader();
-        let confirmers = trial.spare_nodes().filter(|_| trial.read_mode == ReadMode::Linearizable);
+        let is_confirmed = trial.read_mode == ReadMode::Linearizable;
+        let confirmers = if is_confirmed { trial.spare_nodes() } else { None };
         let confirmed = all.to_nearest(leader, confirmers.unwrap_or(0) as usize);
         let get_at = |node: u8| match trial.read_mode {
             ReadMode::Eventual => all.to_clients(node),
@@ -90,9 +91,10 @@ impl CostModel<'_> {
     /// The mean time in which the client of a direct read reaches the nearest further holders. Such
     /// reads fill no cache, so nearly all take this step.
     fn second_step_ms(&self) -> f64 {
-        let Some(code) = self.trial.parsed_code().ok().filter(|_| self.has_direct_reads()) else {
+        if !self.has_direct_reads() {
             return 0.0;
-        };
+        }
+        let Ok(code) = self.trial.parsed_code() else { return 0.0 };
         let running = self.trial.running_nodes();
         let mut holders_ms: Vec<f64> = running.map(|node| self.to_clients_ms(node)).collect();
         holders_ms.sort_by(f64::total_cmp);

@@ -75,6 +75,11 @@ impl Parameters {
         }
     }
 
+    /// True if all nodes must run on one machine, in whose memory they share their link.
+    pub(crate) fn needs_one_machine(&self) -> bool {
+        self.links == LinkModel::Shared
+    }
+
     /// What is wrong with the links, if anything.
     pub(super) fn links_problem(&self) -> Option<String> {
         let is_kernel = self.shaper == Shaper::Kernel;

@@ -46,8 +46,9 @@ const DEFAULTS: &str = "id = 'sweep'\nrepeats = 0\n[fixed]\nvalue_bytes = 65536\
     warmup_ms = 200\nduration_ms = 1000\ninterval_ms = 250";
 /// Those of the defaults that mean nothing to a trace.
 const GENERATED_LOAD_KEYS: [&str; 4] = ["data_bytes", "records_max", "warmup_ms", "duration_ms"];
-/// The time for which a trial goes on after its last fault, and the interval of its timeline.
+/// The time for which a trial continues after its last fault.
 const RECOVERY_MS: i64 = 3000;
+/// The interval of the timeline of a trial with faults.
 const FAULT_INTERVAL_MS: i64 = 100;
 /// The parameters of a case.
 const CLUSTER_KEYS: [&str; 4] = ["policy", "nodes", "code", "backend"];
