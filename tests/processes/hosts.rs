@@ -8,6 +8,7 @@ use super::trials::{comparison, runs_in_turns};
 use distkv_bench::BenchReport;
 use distkv_core::config::Policy;
 use distkv_experiment::TrialResult;
+use distkv_experiment::metric::Metric;
 use std::fs;
 use std::io::{BufRead as _, BufReader};
 use std::path::{Path, PathBuf};
@@ -174,6 +175,24 @@ fn hosts_on_loopback_need_no_root_and_get_the_program_once() {
     fs::write(dir.path().join("hosts.toml"), host(1, "reach = \"false\"") + &host(2, "")).unwrap();
     let (is_done, said) = run(reproduce(dir.path()));
     assert!(!is_done && said.contains("host h1: ") && said.contains("'false true'"), "{said}");
+}
+
+#[test]
+#[ignore = "uses other programs"]
+fn a_shared_link_runs_on_the_first_host_with_nodes() {
+    let dir = tempfile::tempdir().unwrap();
+    let roles = ["role = 'load'", "role = 'nodes'", "role = 'nodes'"];
+    let hosts: String = (1..).zip(roles).map(|(at, role)| host(dir.path(), at, role)).collect();
+    fs::write(dir.path().join("hosts.toml"), hosts).unwrap();
+    let file = experiment("code = '2+1'\nlinks = 'shared'\nrate_mbit = 20", 1000);
+    fs::write(dir.path().join("x.toml"), file).unwrap();
+    let (is_done, said) = run(reproduce(dir.path()));
+    assert!(is_done, "{said}");
+    let result = results(dir.path()).remove(0);
+    assert!(result.provenance.hosts.iter().map(|host| &host.name).eq(["h2"]));
+    // Each write crosses the link once as a whole, and twice as a half: 20e6 / 8 / 131072 = 19.1.
+    let throughput = Metric::Throughput.of(&result).unwrap();
+    assert!(throughput > 0.0 && throughput < 22.0, "{throughput}");
 }
 
 #[test]

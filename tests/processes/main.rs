@@ -46,6 +46,7 @@ mod sites;
 mod slurm;
 mod small_disk;
 mod start;
+mod study;
 mod sweep;
 mod targets;
 mod trials;

@@ -250,9 +250,10 @@ impl Request {
             return Ok(Experiment { repeats: 0, ..experiment });
         }
         experiment.repeats = experiment.repeats.max(if is_open { first_round() } else { 1 });
-        // Changed trials test no prediction, and an experiment without figures has no other purpose.
-        if file.has_figures && file.figures.is_empty() && self.follows_profile(file) && !is_claimed
-        {
+        // Changed trials test no prediction, and these experiments have no other purpose.
+        let is_for_predictions =
+            file.supplement_of.is_some() || file.has_built_in_id() && file.figures.is_empty();
+        if is_for_predictions && self.follows_profile(file) && !is_claimed {
             let is_changed = experiment.set_all(&self.set).unwrap_or(true);
             return Ok(if is_changed {
                 Experiment { repeats: 0, ..experiment }

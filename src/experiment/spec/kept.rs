@@ -44,12 +44,10 @@ pub fn in_place_of(out: &Path, given: &Path) -> Option<PathBuf> {
         // The only copy that older versions made is the file of a sweep.
         Err(_) => beside == Path::new(super::sweep::FILE),
     };
-    let has_original = if given == Path::new(DEFAULT_EXPERIMENTS_DIR) {
-        // The sections of versions without studies had other points.
-        out.join(&copies).join(RECORD).is_file()
-    } else {
-        given.exists()
-    };
+    let is_default = given == Path::new(DEFAULT_EXPERIMENTS_DIR);
+    // The sections of the versions without studies had other points than the present ones.
+    let has = |name: &str| out.join(&copies).join(name).is_file();
+    let has_original = if is_default { has(RECORD) || !has(PLACE) } else { given.exists() };
     let copy = if out.join(&beside).is_file() { beside } else { copies };
     ((is_moved || !has_original) && out.join(&copy).exists()).then_some(copy)
 }
