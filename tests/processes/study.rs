@@ -54,7 +54,8 @@ fn a_study_is_drawn_again_with_its_own_setting_and_its_present_text_and_sections
     let dir = tempfile::tempdir().unwrap();
     let (dir, study) = (dir.path(), dir.path().join("s"));
     let write = |name: &str, text: &str| fs::write(study.join(name), text).unwrap();
-    let chapter = |run: &str| fs::read_to_string(dir.join(run).join("paper/evaluation.tex")).unwrap();
+    let chapter =
+        |run: &str| fs::read_to_string(dir.join(run).join("paper/evaluation.tex")).unwrap();
     distkv(dir, "init s", 0);
     write("study.toml", "sections = ['storage', 'latency']\nsetting.target = 'sim'");
     let run = "reproduce --experiments s --set repeats=1 --out r";

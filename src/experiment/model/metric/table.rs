@@ -9,7 +9,7 @@ use super::{Metric, Unit, derive};
 use crate::model::bottleneck;
 use crate::model::result::{PEAK_PHASE, TrialResult};
 use crate::model::trial::faults::Fault;
-use crate::model::trial::{Parameters, TrialKind};
+use crate::model::trial::{Parameters, TrialKind, TrialTarget};
 use distkv_bench::Phase;
 use distkv_core::types::ReadMode;
 
@@ -124,19 +124,19 @@ metrics! {
         .column(0, "decode_bytes_per_s", 1e-9);
     /// The mean time that a write waits at the leader because the limit of slots in flight is
     /// reached.
-    "stage_queue_us" as STAGE_QUEUE_US, number(has_load).column(0, "stage_queue_s", 1e6);
+    "stage_queue_us" as STAGE_QUEUE_US, number(has_stages).column(0, "stage_queue_s", 1e6);
     /// The mean time that the leader takes to compute the shards and digests of a write.
-    "stage_encode_us" as STAGE_ENCODE_US, number(has_load).column(0, "stage_encode_s", 1e6);
+    "stage_encode_us" as STAGE_ENCODE_US, number(has_stages).column(0, "stage_encode_s", 1e6);
     /// The mean time from encoding a write until the leader has handed its last shard to the
     /// network.
-    "stage_wire_us" as STAGE_WIRE_US, number(has_load).column(0, "stage_wire_s", 1e6);
+    "stage_wire_us" as STAGE_WIRE_US, number(has_stages).column(0, "stage_wire_s", 1e6);
     /// The mean time from encoding a write until the leader's own shards are durable.
-    "stage_sync_us" as STAGE_SYNC_US, number(has_load).column(0, "stage_sync_s", 1e6);
+    "stage_sync_us" as STAGE_SYNC_US, number(has_stages).column(0, "stage_sync_s", 1e6);
     /// The mean time that the leader waits for a quorum after it has sent and synced a write.
-    "stage_quorum_us" as STAGE_QUORUM_US, number(has_load).column(0, "stage_quorum_s", 1e6);
+    "stage_quorum_us" as STAGE_QUORUM_US, number(has_stages).column(0, "stage_quorum_s", 1e6);
     /// The mean time from the commit of a write until the leader has handed the reply to the
     /// network.
-    "stage_apply_us" as STAGE_APPLY_US, number(has_load).column(0, "stage_apply_s", 1e6);
+    "stage_apply_us" as STAGE_APPLY_US, number(has_stages).column(0, "stage_apply_s", 1e6);
     /// The mean time to decode a value from its shards, over all nodes.
     "stage_decode_us" as STAGE_DECODE_US, number(has_load).column(0, "stage_decode_s", 1e6);
     /// The time from killing the leader until a node first reports that it leads with a higher
@@ -409,6 +409,11 @@ impl Row {
 
 fn has_load(trial: &Parameters) -> bool {
     trial.has_load()
+}
+
+/// Only real nodes time the stages of their requests.
+fn has_stages(trial: &Parameters) -> bool {
+    trial.has_load() && trial.target != TrialTarget::Sim
 }
 
 fn has_run(trial: &Parameters) -> bool {
