@@ -1,9 +1,10 @@
 //! Where the trials of a run come from: their machines, builds and days.
 
+use crate::format::fixed_text;
 use crate::names::store_title;
 use crate::trials::Trial;
 use distkv_experiment::facts::machines;
-use distkv_experiment::{CALIBRATION_KEY, Provenance};
+use distkv_experiment::{CALIBRATION_KEY, Provenance, text};
 use std::collections::{BTreeMap, BTreeSet};
 
 #[derive(Clone, Debug, Default)]
@@ -116,7 +117,7 @@ fn known_commit(provenance: &Provenance) -> Option<&str> {
 fn properties(trial: &Trial) -> [(Property, String); 15] {
     let provenance = &trial.result().provenance;
     let commit = match known_commit(provenance) {
-        Some(commit) if provenance.dirty => format!("{commit} with uncommitted changes"),
+        Some(commit) if provenance.dirty => text!("property-changed-commit", commit = commit),
         Some(commit) => commit.to_owned(),
         None => String::new(),
     };
@@ -124,12 +125,13 @@ fn properties(trial: &Trial) -> [(Property, String); 15] {
     let versions: Vec<String> =
         versions.map(|(name, version)| format!("{name} {version}")).collect();
     let placement = match machines(&provenance.hosts) {
-        0 | 1 if provenance.shared_machine => "one machine".to_owned(),
-        0 | 1 => "one machine per node".to_owned(),
-        count => format!("{count} machines"),
+        0 | 1 if provenance.shared_machine => text!("property-shared-machine"),
+        0 | 1 => text!("property-own-machines"),
+        count => text!("property-machines", count = count),
     };
     let memory_gib = provenance.memory_bytes as f64 / f64::from(1 << 30);
-    let target = if provenance.simulated { "simulated" } else { "measured" };
+    let target = if provenance.simulated { "property-simulated" } else { "property-measured" };
+    let model = provenance.cpu_model.replace("(R)", "").replace("(TM)", "");
     let day = provenance.started_at.split('T').next().unwrap_or_default();
     [
         (Property::Commit, commit),
@@ -137,15 +139,15 @@ fn properties(trial: &Trial) -> [(Property, String); 15] {
         (Property::Compiler, provenance.rustc.clone().unwrap_or_default()),
         (Property::Versions, versions.join(", ")),
         (Property::OtherStore, other_store(trial).unwrap_or_default()),
-        (Property::Cpu, format!("{} ({} logical cores)", provenance.cpu_model, provenance.cores)),
-        (Property::Memory, format!("{memory_gib:.1} GiB")),
+        (Property::Cpu, text!("property-processor", model = model, cores = provenance.cores)),
+        (Property::Memory, text!("property-gibibytes", number = fixed_text(memory_gib, 1))),
         (Property::Kernel, provenance.kernel.clone()),
         (Property::Governor, provenance.governor.clone()),
         (Property::Disk, provenance.disk.clone()),
         (Property::FileSystem, provenance.file_system.clone()),
         (Property::Durability, provenance.durability.clone()),
         (Property::Placement, placement),
-        (Property::Target, target.to_owned()),
+        (Property::Target, text!(target)),
         (Property::Day, day.to_owned()),
     ]
 }

@@ -17,9 +17,10 @@ pub struct Scope {
     pub policies: BTreeSet<String>,
     /// The titles of all other stores.
     pub other_stores: BTreeSet<String>,
-    /// For each erasure code, the ids of the experiments that use it.
-    codes: BTreeMap<String, BTreeSet<String>>,
-    pub has_replication: bool,
+    /// For each policy and code, the ids of the experiments that use it.
+    systems: BTreeMap<(String, Code), BTreeSet<String>>,
+    /// The numbers of nodes of the clusters of DistKV.
+    pub cluster_sizes: Option<Span>,
     /// The limits of the bandwidth, in Mbit/s.
     pub rates: Option<Span>,
     /// True if the kernel enforces some of these limits.
@@ -61,12 +62,22 @@ impl Scope {
 
     /// The erasure code that most experiments use.
     pub fn usual_code(&self) -> Option<Code> {
-        let (code, _) = self.codes.iter().max_by_key(|(_, experiments)| experiments.len())?;
-        code.parse().ok()
+        self.most_used(|_, code| code.k() > 1)
     }
 
+    /// The code with which most experiments use `policy`.
+    pub fn code_of(&self, policy: &str) -> Option<Code> {
+        self.most_used(|other, _| other == policy)
+    }
+
+    /// The number of erasure codes.
     pub fn code_count(&self) -> usize {
-        self.codes.len()
+        let codes = self.systems.keys().map(|(_, code)| code).filter(|code| code.k() > 1);
+        codes.collect::<BTreeSet<_>>().len()
+    }
+
+    pub fn has_replication(&self) -> bool {
+        self.systems.keys().any(|(_, code)| code.k() == 1)
     }
 
     pub fn median_seconds(&self) -> Option<f64> {
@@ -84,12 +95,16 @@ impl Scope {
             return;
         }
         self.policies.insert(parameters.policy.clone());
-        if parameters.parsed_code().is_ok_and(|code| code.k() > 1) {
-            let experiments = self.codes.entry(parameters.code.clone()).or_default();
+        Span::include(&mut self.cluster_sizes, parameters.nodes.into());
+        if let Ok(code) = parameters.parsed_code() {
+            let experiments = self.systems.entry((parameters.policy.clone(), code)).or_default();
             experiments.insert(trial.experiment().to_owned());
-        } else {
-            self.has_replication = true;
         }
+    }
+
+    fn most_used(&self, is_wanted: impl Fn(&str, Code) -> bool) -> Option<Code> {
+        let wanted = self.systems.iter().filter(|((policy, code), _)| is_wanted(policy, *code));
+        wanted.max_by_key(|(_, experiments)| experiments.len()).map(|((_, code), _)| *code)
     }
 
     fn add_network(&mut self, trial: &Trial) {

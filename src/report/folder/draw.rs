@@ -110,7 +110,7 @@ impl RunFolder<'_> {
         trials_csv::write(out, self.trials.iter().map(Trial::result))?;
         self.with_report(points, &figure_reports, &problems, |report| {
             if wanted.paper {
-                chapter::write(&out.join("paper"), report, &theme)?;
+                chapter::write(&out.join("paper"), &self.latex_name(), report, &theme)?;
                 places.push(("appendix", appendix::write(out, report)?));
             }
             for answered in report.answered() {
@@ -269,6 +269,13 @@ impl RunFolder<'_> {
             places.push(("paper", main));
         }
         Ok(places)
+    }
+
+    /// The name that tells the labels and numbers of this run from those of others in a document.
+    fn latex_name(&self) -> String {
+        let dir = self.dir.canonicalize().unwrap_or_else(|_| self.dir.to_owned());
+        let name = dir.file_name().unwrap_or_default().to_string_lossy();
+        name.replace(|c: char| !c.is_ascii_alphanumeric() && !"_.+".contains(c), "-")
     }
 
     /// The page is in colour and scales its drawings, whatever was wanted of the files.

@@ -23,18 +23,33 @@ pub fn latex(text: &str) -> String {
             '~' => escaped.push_str("\\textasciitilde{}"),
             '^' => escaped.push_str("\\textasciicircum{}"),
             '|' => escaped.push_str("\\textbar{}"),
-            '<' => escaped.push_str("$<$"),
-            '>' => escaped.push_str("$>$"),
-            '\u{b2}' => escaped.push_str("$^2$"),
-            '\u{b7}' => escaped.push_str("${}\\cdot{}$"),
-            '\u{b5}' => escaped.push_str("$\\mu$"),
-            '\u{2264}' => escaped.push_str("$\\leq$"),
-            '\u{2265}' => escaped.push_str("$\\geq$"),
-            '\u{2020}' => escaped.push_str("\\dag{}"),
-            other => escaped.push(other),
+            // With babel, it begins a shorthand in many languages.
+            '"' => escaped.push_str("\\symbol{34}"),
+            '\u{b2}' => escaped.push_str("\\textsuperscript{2}"),
+            other => match math_symbol(other) {
+                Some(name) => escaped.extend(["\\ensuremath{{", name, "}}"]),
+                None => escaped.push(other),
+            },
         }
     }
     escaped
+}
+
+/// The symbols that text fonts lack, or have only as bitmaps in some installations.
+const fn math_symbol(character: char) -> Option<&'static str> {
+    Some(match character {
+        '\u{b1}' => "\\pm",
+        '\u{b5}' => "\\mu",
+        '\u{b7}' => "\\cdot",
+        '\u{d7}' => "\\times",
+        '\u{2020}' => "\\dagger",
+        '\u{221e}' => "\\infty",
+        '\u{2264}' => "\\leq",
+        '\u{2265}' => "\\geq",
+        '<' => "<",
+        '>' => ">",
+        _ => return None,
+    })
 }
 
 /// `text` as one line of comment in LaTeX.

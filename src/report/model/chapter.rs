@@ -15,6 +15,8 @@ pub struct Chapter<'a> {
     pub supplement: Vec<Section<'a>>,
     /// What the valid trials of the sections cover.
     pub scope: Scope,
+    /// The same without the sections that keep the setup of the original thesis.
+    pub usual_scope: Scope,
     /// Where these trials come from.
     pub environment: Environment,
 }
@@ -61,7 +63,9 @@ impl<'a> Chapter<'a> {
         let trials: Vec<&Trial> =
             sections.iter().flat_map(|section| section.results.valid_trials()).collect();
         let scope = Scope::new(trials.iter().copied());
-        Self { sections, supplement, scope, environment: Environment::new(trials) }
+        let own = sections.iter().filter(|section| !section.results.experiment.is_beside_thesis);
+        let usual_scope = Scope::new(own.flat_map(|section| section.results.valid_trials()));
+        Self { sections, supplement, scope, usual_scope, environment: Environment::new(trials) }
     }
 
     /// The figures of the sections, in the order of their numbers.

@@ -6,6 +6,7 @@ use crate::figures::break_even::{BreakEven, BreakEvenPanel, Slice};
 use crate::statistics::latency_model::{Conditions, Term};
 use crate::statistics::least_squares::Fit;
 use crate::text::break_even::named_numbers;
+use distkv_experiment::language::in_english;
 use serde_json::{Map, Value, json};
 
 /// None unless `figure` is a break-even figure.
@@ -14,8 +15,10 @@ pub fn text(figure: &Figure) -> Option<String> {
     if comparisons.is_empty() {
         return None;
     }
-    let texts: Map<String, Value> =
-        named_numbers(figure).into_iter().map(|(name, text)| (name, text.into())).collect();
+    let texts: Map<String, Value> = in_english(|| named_numbers(figure))
+        .into_iter()
+        .map(|(name, text)| (name, text.into()))
+        .collect();
     let document = json!({
         "figure": figure.id,
         "metric": figure.metric().to_string(),

@@ -3,13 +3,22 @@
 
 use super::break_even_json;
 use crate::figures::{Figure, FigureError};
-use crate::format::escape;
 use crate::render::plot::{Drawing, Theme};
 use crate::render::tables::{dagger_note, data_table, print_table};
 use crate::text::caption::full_method;
+use askama::Template;
 use distkv_experiment::atomic_file::{ResultError, write_generated};
 use distkv_experiment::parallel;
 use std::path::Path;
+
+/// The file with the table of a figure.
+#[derive(Template)]
+#[template(path = "table.tex", syntax = "latex")]
+struct TableFile {
+    /// In LaTeX, with the comment above it.
+    table: String,
+    note: Option<String>,
+}
 
 /// Writes the files of each figure into `dir`.
 pub fn write(dir: &Path, figures: &[Figure], theme: &Theme) -> Result<(), FigureError> {
@@ -43,13 +52,7 @@ pub fn draw(theme: &Theme, figure: &Figure, is_bare: bool) -> Result<Drawing, Fi
 /// The table of `figure` for print, under a comment with its title and its method.
 pub(super) fn latex_table(figure: &Figure) -> String {
     let comment = format!("{} ({}); {}", figure.title, figure.id, full_method(figure));
-    let table = print_table(figure).tex(&comment);
-    match dagger_note(figure) {
-        Some(note) => {
-            format!("{table}\\par\\smallskip{{\\footnotesize {}\\par}}\n", escape::latex(&note))
-        }
-        None => table,
-    }
+    TableFile { table: print_table(figure).tex(&comment), note: dagger_note(figure) }.to_string()
 }
 
 pub(super) fn create_dir(dir: &Path) -> Result<(), ResultError> {

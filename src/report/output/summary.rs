@@ -7,7 +7,7 @@ use crate::format::escape::markdown;
 use crate::format::table::{Field, Table};
 use crate::model::{ExperimentReport, Report, Summary};
 use crate::text::caption::trial_counts;
-use crate::text::chapter::{PRECISION_NOTE, precision_cells};
+use crate::text::chapter::precision_cells;
 use crate::text::{environment, predictions, quality, ratios};
 use distkv_experiment::text;
 use std::fmt::Write as _;
@@ -106,7 +106,7 @@ fn precision(report: &Report<'_>) -> String {
     if !has_intervals {
         return String::new();
     }
-    let mut text = format!("\n## {}\n\n{PRECISION_NOTE}\n", text!("report-precision"));
+    let mut text = format!("\n## {}\n\n{}\n", text!("report-precision"), text!("precision-note"));
     let headings = [
         text!("report-column-figure"),
         text!("report-column-trials"),

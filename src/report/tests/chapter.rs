@@ -6,7 +6,7 @@ use std::fs;
 use std::path::Path;
 use tempfile::TempDir;
 
-/// An experiment with the figures `ID` and `ID-latency`. Erasure coding is twice as fast.
+/// An experiment with the figures `ID` and `ID-latency`.
 fn experiment(id: &str, keys: &str) -> String {
     format!(
         "id = '{id}'\nquestion = 'Is {id} fast?'\nbaseline = 'replicate'\nrepeats = 3\n\
@@ -19,25 +19,30 @@ fn experiment(id: &str, keys: &str) -> String {
     )
 }
 
-/// Draws a run of the experiments with these ids and further keys.
+/// Draws a run of the experiments with these ids and further keys. Erasure coding is twice as fast.
 fn drawn(experiments: &[(&str, &str)]) -> TempDir {
     let run = tempfile::tempdir().unwrap();
-    let [files, trials] = ["files", "trials"].map(|name| run.path().join(name));
-    fs::create_dir(&files).unwrap();
+    drawn_as(run.path(), experiments, 2);
+    run
+}
+
+/// The same in the folder `run`. All other policies are `speedup` times as fast as replication.
+pub fn drawn_as(run: &Path, experiments: &[(&str, &str)], speedup: u64) {
+    let [files, trials] = ["files", "trials"].map(|name| run.join(name));
+    fs::create_dir_all(&files).unwrap();
     fs::create_dir(&trials).unwrap();
     for (id, keys) in experiments {
         fs::write(files.join(format!("{id}.toml")), experiment(id, keys)).unwrap();
     }
     for experiment in Definitions::read(&files).unwrap().experiments {
         for trial in experiment.trials(1).unwrap() {
-            let us = if trial.config.policy == "craft" { 50_000 } else { 100_000 };
+            let us = if trial.config.policy == "replicate" { 100_000 } else { 100_000 / speedup };
             let us = us + u64::from(trial.repeat) * us / 100;
             sample(&experiment.id, trial.repeat, trial.config, us).write(&trials).unwrap();
         }
     }
     let wanted = Wanted { paper: true, ..Wanted::default() };
-    RunFolder::read(run.path(), Some(&files), |_| true, &|_| ()).unwrap().draw(&wanted).unwrap();
-    run
+    RunFolder::read(run, Some(&files), |_| true, &|_| ()).unwrap().draw(&wanted).unwrap();
 }
 
 /// A character for which pdflatex has no glyph, and a named result that the run lacks.
@@ -82,14 +87,14 @@ fn the_sections_come_first_everywhere_and_all_other_figures_are_in_the_supplemen
         &evaluation,
         &["three data shards", "Threats", "packet loss (Figure~\\ref{fig:chapter-loss})"],
     );
-    assert!(!evaluation.contains("Chain") && !evaluation.contains("Wibisono"), "{evaluation}");
+    assert!(!evaluation.contains("Chain") && !evaluation.contains("Muhamad"), "{evaluation}");
     let numbers = read(&run, "paper/numbers.tex");
     for name in ["size/speedup", "loss/craft/4kib/ratio", "other/speedup/best"] {
         assert!(numbers.contains(&format!("{{{name}}}{{2.0\\ensuremath")), "{name}:\n{numbers}");
     }
     for file in ["report.html", "summary.md"] {
         let summary =
-            "on every node. In chapter-size, EC 3+2 has 2.0x the throughput. In chapter-loss";
+            "full copies. In chapter-size, EC 3+2 has 2.0x the throughput. In chapter-loss";
         let questions = ["Is chapter-loss fast?", "Is chapter-size fast?", "Is other fast?"];
         assert_in_order(&read(&run, file), &[&[summary][..], &questions].concat());
     }
@@ -112,7 +117,16 @@ fn a_run_without_sections_has_its_main_figures_in_the_evaluation_and_no_summary(
 
 #[test]
 fn a_section_that_compares_with_the_thesis_cites_it() {
-    let keys = "section = 1\nbeside_thesis = true\nremark = 'The thesis differs.'";
+    let keys = "section = 1\nbeside_thesis = true";
     let evaluation = read(drawn(&[("chapter-size", keys)]), "paper/evaluation.tex");
-    assert_in_order(&evaluation, &["\\footnote{Muhamad", "\\distkvthesis{} differs."]);
+    assert_in_order(&evaluation, &["those of \\distkvthesis{}", "\\footnote{Muhamad"]);
+}
+
+#[test]
+fn the_introduction_and_the_setup_describe_the_measured_cluster() {
+    let keys = "section = 1\nfixed.code = '4+3'";
+    let evaluation = read(drawn(&[("chapter-size", keys)]), "paper/evaluation.tex");
+    let parts = ["EC~4+3 denotes", "four data shards", "seven-way replication", "{7 nodes.}"];
+    assert_in_order(&evaluation, &parts);
+    assert!(!evaluation.contains("3+2 denotes") && !evaluation.contains("five"), "{evaluation}");
 }

@@ -1,8 +1,9 @@
-//! Compiles the paper with pdflatex: every figure and table is set, and nothing is missing.
+//! Compiles the files of `paper` with pdflatex, in our documents and in those of users.
 //!
-//! Without pdflatex the test prints a note and passes, unless `DISTKV_REQUIRE_LATEX` is set (in
-//! CI).
+//! Without pdflatex a test prints a note and passes, unless `DISTKV_REQUIRE_LATEX` is set (in CI).
+//! `.ci/run` lists the packages that the tests need.
 
+use super::chapter::{drawn_as, with_sections};
 use super::lookup::write_paper;
 use super::synthetic::gallery;
 use crate::figures::Figure;
@@ -11,6 +12,7 @@ use crate::format::table::{Field, PageLayout, Table};
 use crate::render::tables::print_table;
 use serde_json::Value;
 use std::fmt::Write as _;
+use std::fs;
 use std::path::Path;
 use std::process::{Command, Stdio};
 
@@ -35,76 +37,227 @@ fn document_of_tables(figures: &[Figure]) -> String {
     document + "\\end{document}\n"
 }
 
+/// What pdflatex has made of a document.
+struct Compiled {
+    /// Without its line breaks.
+    log: String,
+    /// The text of the PDF, with single spaces between its words.
+    text: String,
+}
+
+impl Compiled {
+    fn assert_is_clean(&self) {
+        for trouble in
+            ["Error", "Overfull \\hbox", "too large", "undefined", "multiply", "Rerun to"]
+        {
+            assert!(!self.log.contains(trouble), "pdflatex says '{trouble}':\n{}", self.log);
+        }
+        assert!(self.log.contains("Output written") && !self.text.contains("??"), "{}", self.log);
+    }
+}
+
+fn has_latex() -> bool {
+    let is_installed = Command::new("pdflatex").arg("--version").output().is_ok();
+    if !is_installed {
+        assert!(std::env::var_os("DISTKV_REQUIRE_LATEX").is_none(), "no pdflatex on the PATH");
+        eprintln!("NOTE: the paper was not compiled: no pdflatex on the PATH");
+    }
+    is_installed
+}
+
+fn output(dir: &Path, program: &str, arguments: &[&str]) -> String {
+    let mut command = Command::new(program);
+    let output = command.args(arguments).current_dir(dir).stdin(Stdio::null()).output();
+    let output = output.unwrap_or_else(|error| panic!("{program}: {error}"));
+    String::from_utf8_lossy(&output.stdout).into_owned()
+}
+
+/// Compiles `NAME.tex` twice, because the second pass resolves the labels of the first.
+fn compile(dir: &Path, name: &str) -> Compiled {
+    let pass = || output(dir, "pdflatex", &["-interaction=nonstopmode", name]);
+    pass();
+    let log = pass().replace('\n', "");
+    let text = output(dir, "pdftotext", &[&format!("{name}.pdf"), "-"]);
+    Compiled { log, text: text.split_whitespace().collect::<Vec<_>>().join(" ") }
+}
+
+/// Compiles a new document. `preamble` begins with the arguments of `\documentclass`.
+fn document(dir: &Path, preamble: &str, body: &str) -> Compiled {
+    let text = format!(
+        "\\documentclass{preamble}\\usepackage{{graphicx,booktabs}}\n\
+         \\begin{{document}}\n{body}\n\\end{{document}}\n"
+    );
+    fs::write(dir.join("thesis.tex"), text).unwrap();
+    fs::write(dir.join("thesis.aux"), "").unwrap();
+    compile(dir, "thesis")
+}
+
+const CHAPTER: &str = r"\input{paper/evaluation}";
+
 #[test]
 #[ignore = "uses other programs"]
-fn pdflatex_sets_the_paper() {
+fn pdflatex_sets_every_kind_of_figure_and_table() {
+    if !has_latex() {
+        return;
+    }
     let (experiments, results) = gallery();
     let run = tempfile::tempdir().unwrap();
     let drawn = figures_of(&experiments, &results);
     let main = write_paper(run.path(), &drawn);
     let dir = main.parent().unwrap();
-    std::fs::write(dir.join("tables.tex"), document_of_tables(&drawn)).unwrap();
-    // The second pass resolves the labels of the first.
-    for (pass, file) in ["main.tex", "main.tex", "tables.tex"].into_iter().enumerate() {
-        let Some((is_set, stdout)) = compile(dir, file) else { return };
-        assert!(is_set, "pass {pass} of pdflatex:\n{stdout}");
-        assert!(!stdout.contains("Overfull") && !stdout.contains("too large"), "{file}:\n{stdout}");
+    fs::write(dir.join("tables.tex"), document_of_tables(&drawn)).unwrap();
+    compile(dir, "tables").assert_is_clean();
+    let compiled = compile(dir, "main");
+    compiled.assert_is_clean();
+    for figure in &drawn {
+        let file = format!("/{}.pdf", figure.id);
+        assert!(compiled.log.contains(&file), "{file} is not in the paper");
     }
-    let log = std::fs::read(dir.join("main.log")).unwrap();
-    let log = String::from_utf8_lossy(&log);
-    for data in &drawn {
-        assert!(log.contains(&format!("<{}.pdf", data.id)), "{} is not in the paper", data.id);
-    }
-    for trouble in ["undefined", "Too many unprocessed floats", "Missing character"] {
-        assert!(!log.contains(trouble), "pdflatex says '{trouble}':\n{log}");
-    }
-    assert!(dir.join("main.pdf").is_file());
-}
-
-/// Returns whether `file` in `dir` compiles, and the messages. None without pdflatex.
-fn compile(dir: &Path, file: &str) -> Option<(bool, String)> {
-    let mut latex = Command::new("pdflatex");
-    latex.args(["-interaction=nonstopmode", "-halt-on-error", "-file-line-error", file]);
-    let Ok(output) = latex.current_dir(dir).stdin(Stdio::null()).output() else {
-        assert!(std::env::var_os("DISTKV_REQUIRE_LATEX").is_none(), "no pdflatex on the PATH");
-        eprintln!("NOTE: the paper was not compiled: no pdflatex on the PATH");
-        return None;
-    };
-    Some((output.status.success(), String::from_utf8_lossy(&output.stdout).into_owned()))
 }
 
 #[test]
 #[ignore = "uses other programs"]
-fn the_chapter_fits_a_thesis_and_a_paper_and_an_unknown_result_stops_latex() {
-    let run = super::chapter::with_sections();
-    let write = |file: &str, class: &str, name: &str| {
-        let text = format!(
-            "\\documentclass{class}\\usepackage{{graphicx,booktabs}}\\input{{paper/numbers}}\n\
-             \\begin{{document}}\\input{{paper/numbers}}\\input{{paper/evaluation}}\n\
-             \\section{{Is \\result{{{name}}} much?}}\\end{{document}}\n"
-        );
-        std::fs::write(run.path().join(file), text).unwrap();
-    };
-    write("thesis.tex", "[11pt,a4paper]{book}", "size/speedup");
-    write("columns.tex", "[twocolumn]{article}", "size/speedup");
-    write("unknown.tex", "{article}", "size/no_such");
-    for (folder, file, is_narrow) in [
-        ("", "thesis.tex", true),
-        ("", "columns.tex", false),
-        ("paper", "main.tex", false),
-        ("paper", "supplement.tex", false),
-    ] {
-        let dir = run.path().join(folder);
-        // The second pass resolves the labels of the first.
-        let Some((is_set, said)) = compile(&dir, file).and_then(|_| compile(&dir, file)) else {
-            return;
-        };
-        assert!(is_set && !said.contains("Overfull") && !said.contains("undefined"), "{said}");
-        assert_eq!(said.replace('\n', "").contains("narrow/"), is_narrow, "{said}");
+fn the_chapter_compiles_in_the_usual_classes_and_with_the_usual_packages() {
+    if !has_latex() {
+        return;
     }
-    write("unmeasured.tex", "{article}", "size/absent");
-    let (is_set, said) = compile(run.path(), "unmeasured.tex").unwrap();
-    assert!(is_set && said.replace('\n', "").contains("not measured `size/absent'"), "{said}");
-    let (is_set, said) = compile(run.path(), "unknown.tex").unwrap();
-    assert!(!is_set && said.replace('\n', "").contains("size/no_such'"), "{said}");
+    let run = with_sections();
+    // This is what babel does for French, whose files are in a package of their own.
+    let shorthands = r"\useshorthands*{;}\useshorthands*{?}\usepackage{hyperref}";
+    let babel = format!(r"{{report}}\usepackage[ngerman,turkish]{{babel}}{shorthands}");
+    for (preamble, is_narrow) in [
+        ("[11pt,a4paper]{book}", true),
+        ("[twocolumn]{article}", false),
+        ("[sigconf]{acmart}", false),
+        ("[conference]{IEEEtran}", false),
+        ("{llncs}", true),
+        (r"{report}\usepackage{floatrow}", true),
+        (&babel, true),
+    ] {
+        let body = format!(
+            r"\input{{paper/numbers}}{CHAPTER}\section{{Is \result{{size/speedup}} much?}}
+              See \ref{{fig:chapter-size}}, \ref{{tab:chapter-size}} and \ref{{sec:chapter-size}}."
+        );
+        let compiled = document(run.path(), &format!(r"{preamble}\input{{paper/numbers}}"), &body);
+        compiled.assert_is_clean();
+        let log = compiled.log;
+        assert_eq!(log.contains("narrow/"), is_narrow, "{log}");
+        assert!(!log.contains("without description") && !log.contains("PDF string"), "{log}");
+    }
+}
+
+#[test]
+#[ignore = "uses other programs"]
+fn our_documents_have_no_bitmap_fonts_with_or_without_latin_modern() {
+    if !has_latex() {
+        return;
+    }
+    let run = with_sections();
+    let dir = run.path().join("paper");
+    for name in ["main", "supplement", "appendix"] {
+        let path = dir.join(format!("{name}.tex"));
+        let source = fs::read_to_string(&path).unwrap();
+        for package in ["lmodern.sty", "missing.sty"] {
+            fs::write(&path, source.replace("lmodern.sty", package)).unwrap();
+            compile(&dir, name).assert_is_clean();
+            let fonts = output(&dir, "pdffonts", &[&format!("{name}.pdf")]);
+            assert!(fonts.contains("Type 1") && !fonts.contains("Type 3"), "{name}:\n{fonts}");
+        }
+    }
+}
+
+#[test]
+#[ignore = "uses other programs"]
+fn an_unknown_result_is_an_error_and_an_unmeasured_one_a_warning() {
+    if !has_latex() {
+        return;
+    }
+    let run = with_sections();
+    let quote = |body| document(run.path(), r"{article}\input{paper/numbers}", body);
+    let unmeasured = quote(r"\result{size/absent}");
+    unmeasured.assert_is_clean();
+    assert!(unmeasured.text.contains("[not measured]"), "{}", unmeasured.text);
+    assert!(unmeasured.log.contains("not measured `size/absent'"), "{}", unmeasured.log);
+    let log = quote(r"\result{size/no_such}").log;
+    assert!(log.contains("Error: This run has no result named `size/no_such'"), "{log}");
+}
+
+#[test]
+#[ignore = "uses other programs"]
+fn the_chapter_keeps_the_order_of_floats_and_the_font_and_width_of_tables() {
+    if !has_latex() {
+        return;
+    }
+    let run = with_sections();
+    let own = r"\begin{figure}[p]\rule{6cm}{9cm}\caption{The testbed}\end{figure}";
+    let preamble = r"{report}\newcommand{\distkvtablefont}{\tiny}
+        \AddToHook{env/tabular/begin}{\typeout{tabular in \csname f@size\endcsname pt}}";
+    let Compiled { log, text } = document(run.path(), preamble, &format!("Text.{own}{CHAPTER}"));
+    assert!(
+        text.find("Figure 1: The testbed").unwrap() < text.find("Figure 2:").unwrap(),
+        "{text}"
+    );
+    // Those of the setup, of two figures and of their precision.
+    assert_eq!((log.matches("tabular in").count(), log.matches("tabular in 5pt").count()), (4, 4));
+
+    let preamble = r"{report}\AddToHook{env/tabular/begin}{\Large}\linespread{1.5}";
+    let body = format!(r"{CHAPTER}\begin{{table}}\input{{paper/other}}\end{{table}}");
+    document(run.path(), preamble, &body).assert_is_clean();
+}
+
+#[test]
+#[ignore = "uses other programs"]
+fn a_citation_of_the_thesis_survives_a_class_that_capitalises_headings() {
+    if !has_latex() {
+        return;
+    }
+    let run = tempfile::tempdir().unwrap();
+    drawn_as(run.path(), &[("chapter-size", "section = 1\nbeside_thesis = true")], 2);
+    let chapter = fs::read_to_string(run.path().join("paper/evaluation.tex")).unwrap();
+    let chapter = chapter.replace("Is chapter-size fast?", r"Is \distkvthesis{} right?");
+    let body = format!(
+        r"{chapter}\begin{{thebibliography}}{{1}}\bibitem[Earlier(2025)]{{earlier}} A thesis.
+          \end{{thebibliography}}"
+    );
+    let preamble = r"[sigconf]{acmart}\newcommand{\distkvthesis}{\citet{earlier}}";
+    let compiled = document(run.path(), preamble, &body);
+    compiled.assert_is_clean();
+    assert!(compiled.text.contains("those of Earlier [1]"), "{}", compiled.text);
+}
+
+#[test]
+#[ignore = "uses other programs"]
+fn several_runs_share_no_label_no_number_and_no_drawing() {
+    if !has_latex() {
+        return;
+    }
+    let folder = tempfile::tempdir().unwrap();
+    let dir = folder.path();
+    for (name, speedup) in [("slow", 2), ("fast", 4)] {
+        drawn_as(&dir.join(name), &[("x", "")], speedup);
+    }
+    let preamble = "{report}\n\\input{slow/paper/numbers}\n\\input{fast/paper/numbers}\n";
+    let chapters = "\\chapter{A}\n\\input{slow/paper/evaluation}\n\
+                    \\chapter{B}\n\\input{fast/paper/evaluation}\n";
+    let quotes = r"\clearpage Quoted \result{slow:x/speedup} \ref{slow:fig:x} and
+        \result{fast:x/speedup} \ref{fast:fig:x}.";
+    let whole = document(dir, preamble, &format!("{chapters}{quotes}"));
+    fs::write(dir.join("flat.tex"), output(dir, "latexpand", &["thesis.tex"])).unwrap();
+    for compiled in [whole, compile(dir, "flat")] {
+        compiled.assert_is_clean();
+        let Compiled { log, text } = compiled;
+        let parts = ["Figure 1.1 shows", "Figure 2.1 shows", "Quoted 2.0× 1.1 and 4.0× 2.1."];
+        assert!(parts.iter().all(|part| text.contains(part)), "{text}");
+        assert!(log.contains("slow/paper/narrow") && log.contains("fast/paper/narrow"), "{log}");
+    }
+
+    let log = document(dir, preamble, &format!(r"{chapters}\result{{x/speedup}}\ref{{fig:x}}")).log;
+    assert!(log.contains("Error: Several runs have a result named `x/speedup'"), "{log}");
+    assert!(log.contains("Reference `fig:x' on page"), "{log}");
+
+    let renamed = r"\def\distkvrun{mine}\input{fast/paper/numbers}\input{fast/paper/evaluation}
+        \result{mine:x/speedup} \ref{mine:fig:x}";
+    document(dir, "{report}", renamed).assert_is_clean();
+    let log = document(dir, r"{report}\def\distkvpath{slow/paper/}", chapters).log;
+    assert!(log.contains("Error: Two runs take their drawings from"), "{log}");
 }

@@ -6,25 +6,25 @@ use crate::format::{capitalised, trials_text};
 use crate::names::condition_text;
 use crate::trials::Trial;
 use distkv_experiment::terms::system_name;
-use std::fmt::Write as _;
+use distkv_experiment::text;
 
 /// The marks at the top of the page: the number of trials, their machines, simulation and builds.
 pub fn marks(environment: &Environment) -> Vec<String> {
     let mut marks = vec![trials_text(environment.trial_count)];
     if environment.has_measured_on_shared_machine {
-        marks.push("all nodes of a trial share one machine".to_owned());
+        marks.push(text!("run-shared-machine"));
     }
     for count in &environment.machine_counts {
-        marks.push(format!("nodes on {count} machines"));
+        marks.push(text!("run-machines", count = count));
     }
     if environment.simulated_count > 0 {
-        marks.push(format!("{} simulated", trials_text(environment.simulated_count)));
+        marks.push(text!("run-simulated", trials = trials_text(environment.simulated_count)));
     }
     if environment.has_uncommitted_changes {
-        marks.push("built with uncommitted changes".to_owned());
+        marks.push(text!("run-uncommitted"));
     }
     if environment.build_count > 1 {
-        marks.push(format!("trials from {} builds", environment.build_count));
+        marks.push(text!("run-builds", count = environment.build_count));
     }
     marks.extend(mixed_files(environment));
     marks
@@ -34,41 +34,40 @@ pub fn marks(environment: &Environment) -> Vec<String> {
 pub fn mixed_files(environment: &Environment) -> Vec<String> {
     let mixed = environment.command_files.iter().filter(|(_, digests)| digests.len() > 1);
     mixed
-        .map(|(path, digests)| format!("trials from {} versions of {path}", digests.len()))
+        .map(|(path, digests)| text!("run-file-versions", count = digests.len(), path = path))
         .collect()
 }
 
 /// The number of an experiment's trials, with those that are `invalid` and those that were
 /// `repeated` because they were. Counts of zero are left out.
 pub fn trial_counts(total: usize, invalid: usize, repeated: usize) -> String {
-    let mut text = capitalised(&trials_text(total));
-    if invalid > 0 {
-        let _ = write!(text, ", {invalid} of them excluded as invalid");
-    }
-    if repeated > 0 {
-        let _ = write!(text, "; {repeated} more repeated as invalid and kept in invalid/");
-    }
-    text + "."
+    let id = match (invalid, repeated) {
+        (0, 0) => "run-trials-valid",
+        (_, 0) => "run-trials-excluded",
+        (0, _) => "run-trials-repeated",
+        (_, _) => "run-trials-excluded-and-repeated",
+    };
+    capitalised(&text!(id, trials = trials_text(total), invalid = invalid, repeated = repeated))
 }
 
-pub const fn property_name(property: Property) -> &'static str {
-    match property {
-        Property::Commit => "commit",
-        Property::SourceDigest => "source digest",
-        Property::Compiler => "compiler",
-        Property::Versions => "versions",
-        Property::OtherStore => "baseline store",
-        Property::Cpu => "CPU",
-        Property::Memory => "memory",
-        Property::Kernel => "kernel",
-        Property::Governor => "frequency governor",
-        Property::Disk => "disk",
-        Property::FileSystem => "file system",
-        Property::Durability => "durability",
-        Property::Placement => "node placement",
-        Property::Target => "source",
-        Property::Day => "date",
-    }
+pub fn property_name(property: Property) -> String {
+    text!(match property {
+        Property::Commit => "property-commit",
+        Property::SourceDigest => "property-source-digest",
+        Property::Compiler => "property-compiler",
+        Property::Versions => "property-versions",
+        Property::OtherStore => "property-other-store",
+        Property::Cpu => "property-cpu",
+        Property::Memory => "property-memory",
+        Property::Kernel => "property-kernel",
+        Property::Governor => "property-governor",
+        Property::Disk => "property-disk",
+        Property::FileSystem => "property-file-system",
+        Property::Durability => "property-durability",
+        Property::Placement => "property-placement",
+        Property::Target => "property-target",
+        Property::Day => "property-day",
+    })
 }
 
 /// A table of every value of every property, with its number of trials.
@@ -78,11 +77,12 @@ pub fn properties_table(environment: &Environment) -> Table {
     let mut rows = Vec::new();
     for (property, values) in properties {
         for (value, count) in values {
-            let name = Field::plain(property_name(*property));
+            let name = Field::Text(property_name(*property));
             rows.push(vec![name, Field::plain(value), Field::count(*count)]);
         }
     }
-    Table::for_people(["property", "value", "trials"], rows)
+    let headings = ["run-property", "run-value", "run-trials"].map(|id| text!(id));
+    Table::for_people(headings.iter().map(String::as_str), rows)
 }
 
 /// A table of `invalid` trials, with the reasons.
@@ -100,7 +100,8 @@ pub fn invalid_table(invalid: &[&Trial]) -> Table {
             Field::Text(trial.result().invalid_reasons.join("; ")),
         ]);
     }
-    Table::for_people(["experiment", "trial", "repeat", "parameters", "reason"], rows)
+    let headings = ["run-experiment", "run-trial", "run-repeat", "run-parameters", "run-reason"];
+    Table::for_people(headings.map(|id| text!(id)).iter().map(String::as_str), rows)
 }
 
 /// A BibTeX entry for the software, with the builds that produced the results.

@@ -1,9 +1,8 @@
 //! Paragraphs on how far the trials of a run can be trusted.
 
 use crate::analysis::quality::{Interference, ModelError, NoiseFloor, Quality, Regime, Simulation};
-use crate::format::trials_text;
-use crate::trials::Note;
-use distkv_experiment::remarks::VIOLATION;
+use crate::format::{fixed_text, listed, trials_text};
+use distkv_experiment::text;
 
 /// Something that a reader of a run's numbers must know.
 #[derive(Clone, Debug, PartialEq, Eq)]
@@ -19,18 +18,17 @@ impl Remark {
         Self { warning: Some(fact.clone()), fact }
     }
 
-    fn with_advice(fact: String, advice: &str) -> Self {
-        Self { warning: Some(format!("Warning: {fact} {advice}")), fact }
+    /// `entry` is that of the warning, which quotes the fact.
+    fn with_warning(fact: String, entry: &str) -> Self {
+        Self { warning: Some(text!(entry, fact = &fact)), fact }
     }
 
     /// A remark on `interference`, which is a warning only if that has affected a result.
-    fn about_interference(fact: &str, interference: Interference, advice: &str) -> Self {
-        let points = match interference.affected_points {
-            0 => return Self { fact: format!("{fact}."), warning: None },
-            1 => "one point".to_owned(),
-            count => format!("{count} points"),
-        };
-        Self::with_advice(format!("{fact}, which may have distorted {points}."), advice)
+    fn about_interference(fact: String, interference: Interference, warning: &str) -> Self {
+        if interference.affected_points == 0 {
+            return Self { fact, warning: None };
+        }
+        Self::with_warning(fact, warning)
     }
 }
 
@@ -54,23 +52,30 @@ fn remarks(quality: &Quality) -> Vec<Remark> {
     let total = quality.valid_count;
     let mut remarks = Vec::new();
     for (distortion, count) in &quality.distortions {
+        let note = distortion.note.term();
+        let warning = &distortion.warning;
         remarks.push(Remark {
-            fact: format!("Caveat for {count} of {total} trials: {}.", distortion.note),
-            warning: Some(format!("Warning for {count} of {total} trials: {}", distortion.warning)),
+            fact: text!("quality-caveat", count = count, total = total, note = note),
+            warning: Some(text!(
+                "quality-caveat-warning",
+                count = count,
+                total = total,
+                warning = warning
+            )),
         });
     }
     if quality.beyond_bound_count > 0 {
-        let count = quality.beyond_bound_count;
-        let fact = format!("Throughput is {} in {count} of {total} trials.", Note::BEYOND_BOUND);
-        remarks.push(Remark::with_advice(fact, "Do not rely on these points."));
+        let fact = text!("quality-beyond-bound", count = quality.beyond_bound_count, total = total);
+        remarks.push(Remark::with_warning(fact, "quality-beyond-bound-warning"));
     }
     if let Some(unlike) = quality.unlike_trace {
-        let fact = format!(
-            "In {} of {total} trials, up to {} operations failed or returned a different result \
-             than in the trace.",
-            unlike.trials, unlike.most_operations
+        let fact = text!(
+            "quality-unlike-trace",
+            count = unlike.trials,
+            total = total,
+            operations = unlike.most_operations
         );
-        remarks.push(Remark { warning: Some(format!("Warning: {fact}")), fact });
+        remarks.push(Remark::with_warning(fact, "quality-warning"));
     }
     remarks.extend(other_processes(quality));
     remarks.extend(cpu_steal(quality));
@@ -82,13 +87,12 @@ fn remarks(quality: &Quality) -> Vec<Remark> {
 pub fn histories(quality: &Quality) -> Option<String> {
     let histories = quality.histories;
     if histories.violations > 0 {
-        let trials = trials_text(histories.violations);
-        Some(format!("In {trials} with faults, the history is {VIOLATION}."))
+        Some(text!("quality-violations", trials = trials_text(histories.violations)))
     } else if histories.checked_trials > 0 {
-        Some(format!(
-            "In {} with faults, {} operations were found linearizable.",
-            trials_text(histories.checked_trials),
-            histories.checked_operations
+        Some(text!(
+            "quality-linearizable",
+            trials = trials_text(histories.checked_trials),
+            operations = fixed_text(histories.checked_operations, 0)
         ))
     } else {
         None
@@ -97,79 +101,69 @@ pub fn histories(quality: &Quality) -> Option<String> {
 
 fn other_processes(quality: &Quality) -> Option<Remark> {
     let interference = quality.other_processes?;
-    let fact = format!(
-        "Other processes used more than 10 % of the CPU time in {} of {} trials",
-        interference.trials, quality.valid_count
+    let fact = text!(
+        "quality-other-processes",
+        count = interference.trials,
+        total = quality.valid_count,
+        points = interference.affected_points
     );
-    let advice = "Stop them, and measure again with a new --out.";
-    Some(Remark::about_interference(&fact, interference, advice))
+    Some(Remark::about_interference(fact, interference, "quality-other-processes-warning"))
 }
 
 pub fn cpu_steal(quality: &Quality) -> Option<Remark> {
     let steal = quality.cpu_steal?;
-    let fact = format!(
-        "CPU steal exceeded 5 % in {} of {} trials (at most {:.0} %)",
-        steal.interference.trials,
-        quality.valid_count,
-        steal.greatest_share * 100.0
+    let fact = text!(
+        "quality-steal",
+        count = steal.interference.trials,
+        total = quality.valid_count,
+        percent = fixed_text(steal.greatest_share * 100.0, 0),
+        points = steal.interference.affected_points
     );
-    let advice = "Measure again later, with a new --out.";
-    Some(Remark::about_interference(&fact, steal.interference, advice))
+    Some(Remark::about_interference(fact, steal.interference, "quality-steal-warning"))
 }
 
 /// None if all trials were long enough to be tested for drift.
 pub fn drift(quality: &Quality) -> Option<String> {
     let (count, total) = (quality.drift_unknown_count, quality.valid_count);
-    (count > 0)
-        .then(|| format!("Drift was not judged in {count} of {total} trials, which are too short."))
+    (count > 0).then(|| text!("quality-drift", count = count, total = total))
 }
 
 pub fn noise_floor(noise: &NoiseFloor) -> String {
-    format!(
-        "Noise floor: in {} pairs of identical trials, throughput differs by up to {:.2}x. The \
-         standard deviation of the log ratio ranges from {:.3} at the quietest point to {:.3} at \
-         the noisiest.",
-        noise.pairs, noise.greatest_factor, noise.least_deviation, noise.greatest_deviation,
+    text!(
+        "quality-noise-floor",
+        pairs = noise.pairs,
+        factor = fixed_text(noise.greatest_factor, 2),
+        least = fixed_text(noise.least_deviation, 3),
+        greatest = fixed_text(noise.greatest_deviation, 3)
     )
 }
 
 pub fn model_error(simulation: &Simulation) -> String {
     let errors: Vec<String> = simulation.errors.iter().map(error_in_regime).collect();
-    let error = if errors.is_empty() {
-        "The simulation's error is unknown, because no simulated point was also measured".to_owned()
-    } else {
-        format!("The median ratio of simulated to measured throughput is {}", errors.join(" and "))
-    };
-    format!(
-        "{error}. The confidence interval of a simulated point covers different seeds, but not \
-         the error of the model."
-    )
+    let id = if errors.is_empty() { "quality-model-error-unknown" } else { "quality-model-error" };
+    [text!(id, ratios = listed(&errors)), text!("quality-simulated-intervals")].join(" ")
 }
 
 fn error_in_regime(error: &ModelError) -> String {
-    let ModelError { regime, points, least, median, greatest } = error;
-    let regime = match regime {
-        Regime::EmulatedLinks => "on emulated links",
-        Regime::Loopback => "on loopback",
+    let [least, median, greatest] =
+        [error.least, error.median, error.greatest].map(|ratio| fixed_text(ratio, 2));
+    let id = match error.regime {
+        Regime::EmulatedLinks => "quality-ratio-on-links",
+        Regime::Loopback => "quality-ratio-on-loopback",
     };
-    format!("{median:.2}x {regime} ({least:.2} to {greatest:.2}, {points} points)")
+    text!(id, median = median, least = least, greatest = greatest, points = error.points)
 }
 
 /// The machine whose costs were simulated, and the trials that depend on them.
 fn simulated_costs(simulation: &Simulation) -> Option<String> {
     let mut sentences = Vec::new();
-    let machines: Vec<&str> = simulation.calibrations.iter().map(String::as_str).collect();
-    let machines = machines.join(", and of ");
+    let machines: Vec<&String> = simulation.calibrations.iter().collect();
     if !machines.is_empty() {
-        sentences.push(format!("The simulation uses the CPU and disk costs of {machines}."));
+        sentences.push(text!("quality-calibration", machines = listed(&machines)));
     }
     if simulation.unpredictive_count > 0 {
-        sentences.push(format!(
-            "{} of {} simulated trials are {}, because they are not known to be network-bound.",
-            simulation.unpredictive_count,
-            simulation.valid_count,
-            Note::NO_PREDICTION
-        ));
+        let (count, total) = (simulation.unpredictive_count, simulation.valid_count);
+        sentences.push(text!("quality-outside-model", count = count, total = total));
     }
     if sentences.is_empty() { None } else { Some(sentences.join(" ")) }
 }
@@ -178,6 +172,7 @@ fn simulated_costs(simulation: &Simulation) -> Option<String> {
 mod tests {
     use super::*;
     use crate::analysis::quality::{CpuSteal, Distortion, Histories, UnlikeTrace};
+    use crate::trials::Note;
 
     fn disturbed(affected_points: usize) -> Quality {
         let interference = Interference { trials: 2, affected_points };

@@ -14,14 +14,12 @@ use distkv_experiment::stats::Estimate;
 use distkv_experiment::text;
 use serde_json::Value;
 
-/// It stands for each result of a comparison that the run lacks.
-pub const UNMEASURED: &str = "[not measured]";
-
 /// A number with its unit, or a phrase.
 #[derive(Clone, Debug, PartialEq, Eq)]
 pub struct NamedResult {
     /// Relative to its experiment or its figure.
     pub name: String,
+    /// Empty for a comparison that the run lacks.
     pub text: String,
 }
 

@@ -9,7 +9,7 @@ mod terminal;
 mod tests;
 mod text;
 
-pub use latex::PageLayout;
+pub use latex::{PageLayout, Tabular};
 pub use pivot::Pivot;
 pub use terminal::terminal_table;
 pub use text::TERMINAL_WIDTH;

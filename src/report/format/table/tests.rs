@@ -22,7 +22,7 @@ fn fields_are_quoted_for_csv_and_escaped_for_latex() {
     assert_eq!(table.csv(), "series,put_p50_us\n\"craft, sim\",1234.5\nloss 5 %,\n");
     let tex = latex(&table, "T");
     assert!(tex.contains("{lr}"), "{tex}");
-    assert!(tex.contains("series & put\\_p50 ($\\mu$s) \\\\"), "{tex}");
+    assert!(tex.contains("series & put\\_p50 (\\ensuremath{{\\mu}}s) \\\\"), "{tex}");
     assert!(tex.contains("loss 5 \\% & - \\\\") && tex.contains("craft, sim & 1234"), "{tex}");
 }
 
@@ -60,7 +60,7 @@ fn a_name_is_no_formula_and_no_argument() {
     }
     let table = Table::for_people(["[h]", "y"], [vec![Field::plain("[a] b"), value("1")]]);
     let tex = latex(&table, "one\n\\input{two}");
-    assert!(tex.starts_with("% one \\input{two}\n\\begin"), "{tex}");
+    assert!(tex.starts_with("% one \\input{two}\n{\\ifdefined"), "{tex}");
     assert!(tex.contains("\n{}[h] & y \\\\\n\\midrule\n{}[a] b & 1 \\\\\n"), "{tex}");
 }
 
@@ -74,7 +74,8 @@ fn rows_beyond_a_page_continue_in_further_tables() {
         PageLayout { table: pivot.table(&["at"]), heading: String::new(), label_columns: 1 };
     let tex = layout.tex("T");
     assert!((0..100).all(|row| tex.contains(&format!("\nrow{row} & 1"))), "{tex}");
-    assert!(layout.is_long() && tex.matches("\\begin{tabular}").count() == 3, "{tex}");
+    assert!(tex.contains("longer than a page"), "{tex}");
+    assert_eq!(layout.pages().len(), 3);
 }
 
 #[test]
@@ -87,7 +88,7 @@ fn a_column_that_begins_late_leaves_its_first_fields_empty() {
         PageLayout { table: pivot.table(&["size"]), heading: "op/s".to_owned(), label_columns: 1 };
     let tex = layout.tex("T");
     let wanted = "size & replicate & craft \\\\\n\\midrule\n1 KiB & 10 (9-11) & - \\\\\n\
-        4 KiB & 8 & 9\\dag{} \\\\\n\\bottomrule";
+        4 KiB & 8 & 9\\ensuremath{{\\dagger}} \\\\\n\\bottomrule";
     assert!(tex.contains(wanted), "{tex}");
     assert!((12.0..13.0).contains(&layout.width_em()), "{}", layout.width_em());
     assert!(tex.contains("\\toprule\n\\multicolumn{3}{c}{op/s} \\\\\n"), "{tex}");
@@ -134,7 +135,7 @@ fn a_table_of_any_size_fits_the_width_of_a_page_and_keeps_every_value() {
 #[test]
 fn five_systems_stand_side_by_side_under_wrapped_headings_in_groups_of_rows() {
     let layout = systems_table(&["no loss", "5 % loss"], 2, 5);
-    assert!(!layout.is_long());
+    assert_eq!(layout.pages().len(), 1);
     insta::assert_snapshot!(layout.tex("T"));
 }
 

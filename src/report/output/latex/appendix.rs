@@ -1,17 +1,18 @@
 //! The artifact appendix, `paper/appendix.tex`: what a reviewer needs to repeat a run. In two
 //! pages of LaTeX, it lists the machine, the commands, the run times and the predictions.
 
-use super::glyph_fallbacks;
+use super::{Characters, prose};
 use crate::analysis::environment::{Environment, Property};
 use crate::analysis::predictions::Prediction;
 use crate::figures::Figure;
-use crate::format::{capitalised, escape, listed};
+use crate::format::marks::Mark;
+use crate::format::{capitalised, fixed_text, listed};
 use crate::model::{Chapter, ExperimentReport, Report, SupportingFigure, View};
 use crate::text::{environment, predictions, quality};
 use askama::Template;
-use askama::filters::Escaper;
 use distkv_experiment::atomic_file::{ResultError, write_generated};
-use std::fmt;
+use distkv_experiment::language::decimal;
+use distkv_experiment::text;
 use std::path::{Path, PathBuf};
 
 /// The properties of the environment that the appendix names, in its order.
@@ -30,8 +31,9 @@ const PROPERTIES: [Property; 11] = [
 ];
 
 #[derive(Template)]
-#[template(path = "appendix.tex")]
+#[template(path = "appendix.tex", syntax = "latex")]
 struct Appendix<'a> {
+    characters: Characters,
     marks: Vec<String>,
     warnings: Vec<String>,
     properties: Vec<PropertyRow>,
@@ -55,15 +57,17 @@ struct ExperimentRow<'a> {
 }
 
 struct PredictionRow<'a> {
-    prediction: &'a Prediction,
+    name: &'a str,
+    result: String,
+    verdict: String,
     figure: String,
 }
 
 /// Writes the appendix into the folder `paper` below `out`, which must exist, and returns its path.
 pub fn write(out: &Path, report: &Report<'_>) -> Result<PathBuf, ResultError> {
-    const BEGIN: &str = "\\begin{document}";
-    let text = Appendix::new(report).to_string() + "\n";
-    let text = text.replacen(BEGIN, &(glyph_fallbacks(&text) + BEGIN), 1);
+    let mut appendix = Appendix::new(report);
+    appendix.characters = Characters::of(&appendix.to_string());
+    let text = appendix.to_string();
     let path = out.join("paper/appendix.tex");
     write_generated(&path, text.as_bytes())?;
     Ok(path)
@@ -73,10 +77,11 @@ impl<'a> Appendix<'a> {
     fn new(report: &'a Report<'_>) -> Self {
         let mut marks = environment::marks(&report.environment);
         if report.unfinished.is_some() {
-            marks.push("the run is unfinished".to_owned());
+            marks.push(text!("appendix-unfinished"));
         }
         let measured = report.measured();
         Self {
+            characters: Characters::of(""),
             marks,
             warnings: quality::facts(&report.quality),
             properties: property_rows(&report.environment),
@@ -115,7 +120,7 @@ fn property_rows(environment: &Environment) -> Vec<PropertyRow> {
             values.into_iter().flat_map(|values| values.keys().cloned()).collect()
         };
         if !values.is_empty() {
-            let name = capitalised(environment::property_name(property));
+            let name = capitalised(&environment::property_name(property));
             rows.push(PropertyRow { name, values: values.join("; ") });
         }
     }
@@ -124,44 +129,54 @@ fn property_rows(environment: &Environment) -> Vec<PropertyRow> {
 
 fn prediction_rows<'a>(report: &'a Report<'_>) -> Vec<PredictionRow<'a>> {
     let included = Chapter::new(report).figures();
-    let mut rows = Vec::new();
-    for (prediction, figure) in report.predictions.iter().zip(&report.figures_of_predictions) {
-        if !prediction.is_check {
-            rows.push(PredictionRow { prediction, figure: figure_reference(&included, *figure) });
-        }
-    }
+    let mut shown: Vec<_> = report.predictions.iter().zip(&report.figures_of_predictions).collect();
+    shown.retain(|(prediction, _)| !prediction.is_check);
     let ids = || report.experiments.iter().map(|results| &results.experiment.id);
-    rows.sort_by_key(|row| ids().take_while(|id| **id != row.prediction.experiment).count());
-    rows
+    shown.sort_by_key(|(prediction, _)| {
+        ids().take_while(|id| **id != prediction.experiment).count()
+    });
+    let rows = shown.into_iter().map(|(prediction, figure)| PredictionRow {
+        name: &prediction.name,
+        result: result(prediction),
+        verdict: text!(
+            "appendix-threshold-and-verdict",
+            threshold = decimal(&prediction.threshold),
+            verdict = predictions::verdict_word(prediction.outcome)
+        ),
+        figure: figure_reference(&included, *figure),
+    });
+    rows.collect()
+}
+
+fn result(prediction: &Prediction) -> String {
+    match (predictions::sentence(prediction), predictions::interval(prediction)) {
+        (Some(value), Some(interval)) => text!("with-interval", value = value, interval = interval),
+        (Some(sentence), None) => sentence,
+        (None, _) => text!("appendix-not-measured"),
+    }
+}
+
+fn predictions_text() -> String {
+    text!(
+        "appendix-predictions-text",
+        figures = Mark::Code.on("figures"),
+        main = Mark::Code.on("main.tex"),
+        compare = Mark::Code.on("distkv compare"),
+    )
 }
 
 /// The id of a figure, with its number if it is among those `included` in `main.tex`.
 fn figure_reference(included: &[&Figure], supporting: Option<SupportingFigure<'_>>) -> String {
-    let Some(SupportingFigure { figure, view }) = supporting else { return "none".to_owned() };
-    let number = match included.iter().position(|included| included.id == figure.id) {
-        Some(index) => format!(" (Fig. {})", index + 1),
-        None => String::new(),
+    let Some(SupportingFigure { figure, view }) = supporting else {
+        return text!("appendix-no-figure");
     };
-    let qualifier = if view == View::Peak { ", at peak load" } else { "" };
-    format!("{}{number}{qualifier}", figure.id)
+    let name = match included.iter().position(|included| included.id == figure.id) {
+        Some(index) => text!("appendix-numbered-figure", id = &figure.id, number = index + 1),
+        None => figure.id.clone(),
+    };
+    if view == View::Peak { text!("appendix-figure-at-peak", figure = name) } else { name }
 }
 
 fn minutes(seconds: Option<f64>) -> String {
-    seconds.map_or_else(|| "unknown".to_owned(), |seconds| format!("{:.1}", seconds / 60.0))
-}
-
-/// Escapes all text in the template. Commands keep their two hyphens and straight quotes, and may
-/// break in a list.
-#[derive(Clone, Copy)]
-pub struct LatexEscaper;
-
-impl Escaper for LatexEscaper {
-    fn write_escaped_str<W: fmt::Write>(&self, mut to: W, text: &str) -> fmt::Result {
-        let text = escape::latex(text)
-            .replace("--", "-{}-")
-            .replace('\'', "\\textquotesingle{}")
-            .replace(',', ",\\allowbreak{}")
-            .replace('[', "{[}");
-        to.write_str(&text)
-    }
+    seconds.map_or_else(|| text!("number-unknown"), |seconds| fixed_text(seconds / 60.0, 1))
 }

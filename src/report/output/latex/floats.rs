@@ -1,112 +1,131 @@
 //! The figures and tables of the evaluation, as floats that adapt to the page (`macros.tex`).
 
-use super::paper::{drawn_width_cm, table_path};
-use super::prose::prose;
 use crate::analysis::precision::{self, Precision};
 use crate::figures::{Figure, Plot};
+use crate::format::marks::Mark;
+use crate::format::table::Tabular;
 use crate::model::FigureReport;
 use crate::render::plot::Theme;
 use crate::render::tables::{dagger_note, print_table};
 use crate::text::break_even;
+use askama::Template;
+use distkv_experiment::figure::Width;
+use distkv_experiment::text;
 
 /// A drawing is reduced to this share of its width before it spans two columns.
 const SCALE_MIN: f64 = 0.88;
+/// The widths in centimetres at which figures are drawn by default.
+const COLUMN_WIDTH_CM: f64 = 8.5;
+const TEXT_WIDTH_CM: f64 = 17.85;
 
-/// A table with its caption. All texts are LaTeX already.
-pub struct TableFloat<'a> {
-    /// The beginning of the caption, which is also the entry in the list of tables.
-    pub lead: &'a str,
-    pub caption: &'a str,
-    /// None for the continuation of a table.
-    pub label: Option<&'a str>,
-    /// The least width that it needs.
-    pub width_em: f64,
-    pub content: &'a str,
+/// A figure or a table with its caption, which is plain text.
+pub struct Float {
+    /// The beginning of the caption, which is also the entry in the list of figures or tables.
+    pub lead: String,
+    pub caption: String,
+    pub content: Content,
 }
 
-impl TableFloat<'_> {
-    pub fn latex(&self) -> String {
-        let Self { lead, caption, label, width_em, content } = self;
-        let label = label.map(|label| format!("\\label{{tab:{label}}}")).unwrap_or_default();
-        format!(
-            "\\begin{{distkvfloat}}{{table}}{{{width_em:.1}em}}\n\
-             \\distkvtablecaption[{{{lead}}}]{{\\distkvlead{{{lead}}} {caption}{label}}}\n\
-             {}\n\\end{{distkvfloat}}\n",
-            content.trim_end()
-        )
-    }
+/// Each kind has the least width that it needs.
+pub enum Content {
+    Drawing {
+        id: String,
+        width_cm: f64,
+        /// For screen readers.
+        description: String,
+    },
+    Table {
+        /// Without `tab:`; None for the continuation of a table.
+        label: Option<String>,
+        width_em: f64,
+        /// In LaTeX.
+        tabular: String,
+    },
 }
 
-pub fn figure(report: &FigureReport<'_>, theme: &Theme) -> String {
-    let id = &report.figure.id;
-    let lead = prose(&report.caption.lead);
-    let body = prose(&report.caption.body);
-    let width_cm = SCALE_MIN * drawn_width_cm(report.figure, theme);
-    format!(
-        "\\begin{{distkvfloat}}{{figure}}{{{width_cm:.1}cm}}\n\\distkvgraphic{{{id}}}\n\
-         \\caption[{{{lead}}}]{{\\distkvlead{{{lead}}} {body}}}\n\\label{{fig:{id}}}\n\
-         \\end{{distkvfloat}}\n"
-    )
+#[derive(Template)]
+#[template(path = "rows.tex", syntax = "latex")]
+struct Rows<'a> {
+    rows: &'a [Vec<String>],
+    has_headings: bool,
 }
 
-/// The table of a figure. One that is longer than a page becomes several floats.
-pub fn table(report: &FigureReport<'_>) -> String {
+/// The number of a figure, table or section, as the value of a placeholder. `kind` begins its label.
+pub fn reference(kind: &str, id: &str) -> String {
+    Mark::Reference.on(&format!("{kind}:{id}"))
+}
+
+/// A figure, followed by its table.
+pub fn of_figure(report: &FigureReport<'_>, theme: &Theme) -> Vec<Float> {
     let figure = report.figure;
-    let layout = print_table(figure);
-    let lead = prose(&report.caption.lead);
-    let mut caption = table_caption(figure);
-    let pages = match table_path(figure) {
-        Some(file) if !layout.is_long() => vec![format!("\\input{{\\distkvfolder {file}}}")],
-        Some(_) | None => {
-            caption.extend(dagger_note(figure).map(|note| format!(" {}.", prose(&note))));
-            layout.pages()
-        }
+    let lead = &report.caption.lead;
+    let is_column = figure.style.width == Width::Column;
+    let default_width_cm = if is_column { COLUMN_WIDTH_CM } else { TEXT_WIDTH_CM };
+    let content = Content::Drawing {
+        id: figure.id.clone(),
+        width_cm: SCALE_MIN * theme.width_cm.unwrap_or(default_width_cm),
+        description: text!("latex-description", title = lead),
     };
-    let continued = format!("{lead}, continued");
-    let mut text = String::new();
-    for (index, content) in pages.iter().enumerate() {
-        let (lead, label) =
-            if index == 0 { (&lead, Some(&*figure.id)) } else { (&continued, None) };
-        let width_em = layout.width_em();
-        text.push_str(&TableFloat { lead, caption: &caption, label, width_em, content }.latex());
-        if pages.len() > 1 {
-            text.push_str("\\distkvbarrier{3}\n");
-        }
-    }
-    text
+    let mut floats =
+        vec![Float { lead: lead.clone(), caption: report.caption.body.clone(), content }];
+    let layout = print_table(figure);
+    let mut caption = table_caption(figure);
+    caption.extend(dagger_note(figure).map(|note| text!("latex-table-note", note = note)));
+    floats.extend(table(&figure.id, lead, &caption.join(" "), layout.width_em(), layout.pages()));
+    floats
 }
 
-fn table_caption(figure: &Figure) -> String {
-    let reference = format!("Figure~\\ref{{fig:{}}}", figure.id);
+/// A float for each of the `pages` of a table.
+pub fn table(
+    label: &str,
+    lead: &str,
+    caption: &str,
+    width_em: f64,
+    pages: Vec<String>,
+) -> Vec<Float> {
+    let float = |(index, tabular)| Float {
+        lead: if index == 0 { lead.to_owned() } else { text!("latex-continued", title = lead) },
+        caption: caption.to_owned(),
+        content: Content::Table {
+            label: (index == 0).then(|| label.to_owned()),
+            width_em,
+            tabular,
+        },
+    };
+    pages.into_iter().enumerate().map(float).collect()
+}
+
+fn table_caption(figure: &Figure) -> Vec<String> {
     let notes = break_even::notes(figure);
-    if !notes.is_empty() {
-        return format!("The fits of {reference}. {}", prose(&notes.join(" ")));
-    }
-    let data = format!("The data of {reference}");
-    let is_load_curve = figure.is_load_curve() && figure.extras.by_clients.is_empty();
-    let has_intervals = !is_load_curve && Precision::new(figure) != Precision::Unknown;
-    match figure.first_panel().plot {
-        Plot::Surface(_) if has_intervals && figure.has_several_metrics() => format!(
-            "{data}. Parentheses mark ratios whose 95\\,\\% confidence interval includes 1."
-        ),
-        Plot::Points(_) | Plot::Stacked(_) | Plot::Surface(_) if has_intervals => {
-            format!("{data}{}", intervals_clause(figure))
-        }
-        Plot::Points(_)
-        | Plot::Stacked(_)
-        | Plot::Surface(_)
-        | Plot::Distributions
-        | Plot::Timelines(_) => format!("{data}."),
-    }
+    let id = if notes.is_empty() { data_entry(figure) } else { "latex-table-of-fits" };
+    std::iter::once(text!(id, figure = reference("fig", &figure.id))).chain(notes).collect()
 }
 
-/// The rest of the caption of a table whose values have intervals.
-fn intervals_clause(figure: &Figure) -> &'static str {
+/// The entry that says what the table of `figure` has.
+fn data_entry(figure: &Figure) -> &'static str {
+    let is_load_curve = figure.is_load_curve() && figure.extras.by_clients.is_empty();
+    if is_load_curve || Precision::new(figure) == Precision::Unknown {
+        return "latex-table-of-data";
+    }
+    match figure.first_panel().plot {
+        Plot::Distributions | Plot::Timelines(_) => return "latex-table-of-data",
+        Plot::Surface(_) if figure.has_several_metrics() => return "latex-table-of-ratios",
+        Plot::Points(_) | Plot::Stacked(_) | Plot::Surface(_) => {}
+    }
     let mut numbers = precision::estimates(figure);
     numbers.retain(|number| number.low.is_some());
     match numbers.iter().filter(|number| number.is_exact()).count() {
-        0 => ", with 95\\,\\% confidence intervals in parentheses.",
-        count if count == numbers.len() => ", which were identical in all trials.",
-        _ => ", with 95\\,\\% confidence intervals in parentheses where the trials differed.",
+        0 => "latex-table-with-intervals",
+        count if count == numbers.len() => "latex-table-of-identical-trials",
+        _ => "latex-table-with-some-intervals",
     }
+}
+
+/// A table of plain text as wide as the line, whose second column is wrapped. `other_em` is the width
+/// that the other columns have together.
+pub fn wrapped_table(rows: &[Vec<String>], has_headings: bool, other_em: u32) -> String {
+    let further = "r".repeat(rows[0].len() - 2);
+    let columns = &format!("lp{{\\dimexpr\\linewidth-{other_em}em\\relax}}{further}");
+    let rows = Rows { rows, has_headings }.to_string();
+    Tabular { columns, rows: rows.trim_end(), is_small: true }.to_string()
 }

@@ -1,31 +1,31 @@
 //! The folder `paper`: figures and tables for LaTeX, the evaluation chapter with its numbers and its
 //! supplement, and the artifact appendix.
+//!
+//! The code gathers plain text from the catalogue, and the templates beside it have the markup.
 
 pub mod appendix;
 pub mod chapter;
+mod document;
 mod floats;
 mod numbers;
 pub mod paper;
-mod prose;
+pub mod prose;
 mod threats;
 
+use askama::Template;
 use std::collections::BTreeSet;
-use std::fmt::Write as _;
 
-/// Lines that let pdflatex print the code of a character in `text` for which it has no glyph, where it
-/// would otherwise stop. Unlike `\DeclareUnicodeCharacter`, they also work after the preamble.
-fn glyph_fallbacks(text: &str) -> String {
-    let beyond_latin1: BTreeSet<char> =
-        text.chars().filter(|character| *character > '\u{ff}').collect();
-    let mut lines = String::new();
-    for character in beyond_latin1 {
-        let code = format!("{:04X}", u32::from(character));
-        let _ = writeln!(
-            lines,
-            "\\ifcsname u8:\\detokenize{{{character}}}\\endcsname\\else\
-             \\expandafter\\gdef\\csname u8:\\detokenize{{{character}}}\\endcsname\
-             {{{{[U+{code}]}}}}\\fi%"
-        );
+/// Lines that let pdflatex and hyperref print the special characters of a text. Unlike
+/// `\DeclareUnicodeCharacter`, they also work after the preamble.
+#[derive(Template)]
+#[template(path = "characters.tex", syntax = "latex", escape = "none")]
+struct Characters {
+    /// Those for which pdflatex may have no glyph, where it would stop.
+    beyond_latin1: BTreeSet<char>,
+}
+
+impl Characters {
+    fn of(text: &str) -> Self {
+        Self { beyond_latin1: text.chars().filter(|character| *character > '\u{ff}').collect() }
     }
-    lines
 }

@@ -1,70 +1,62 @@
 //! `numbers.tex`, which defines `\result{NAME}` for every number of the answers and the figures.
 
-use super::glyph_fallbacks;
-use super::prose::prose;
-use crate::format::escape::latex_comment;
+use super::Characters;
+use crate::format::escape;
+use crate::format::marks;
 use crate::model::Report;
-use crate::text::results::{self, NamedResult, UNMEASURED, slug};
+use crate::text::results::{self, NamedResult, slug};
+use askama::Template;
+use distkv_experiment::text;
 use std::collections::BTreeSet;
-use std::fmt::Write as _;
 
-/// The lookup only expands, so that it also works in headings and captions.
-const HEADER: &str = r"% The numbers of this run. DistKV regenerates this file.
-% \result{NAME} prints the number with that name. If your document has a \result of its own,
-% use \distkvresult.
-\protected\gdef\distkvunknown#1{\textbf{??}\PackageError{distkv}%
-  {This run has no result named `#1'.\MessageBreak
-   The names are listed in paper/numbers.tex}%
-  {Check the spelling, and whether the run has measured that point.}}%
-\protected\gdef\distkvunmeasured#1{[not measured]\PackageWarning{distkv}%
-  {This run has not measured `\detokenize{#1}'}}%
-\gdef\distkvresult#1{\ifcsname distkv:\detokenize{#1}\endcsname
-  \csname distkv:\detokenize{#1}\expandafter\endcsname\else\distkvunknown{\detokenize{#1}}\fi}%
-\providecommand{\result}{\distkvresult}%
-\gdef\distkvdefine#1{\expandafter\gdef\csname distkv:\detokenize{#1}\endcsname}%
-";
+#[derive(Template)]
+#[template(path = "numbers.tex", syntax = "latex")]
+struct NumbersFile<'a> {
+    run: &'a str,
+    characters: Characters,
+    groups: Vec<Group>,
+}
 
-pub fn text(report: &Report<'_>) -> String {
-    let mut file = NumbersFile { text: HEADER.to_owned(), names: BTreeSet::new() };
+/// The results of an answer or a figure, with their whole names.
+struct Group {
+    heading: String,
+    results: Vec<NamedResult>,
+}
+
+/// The text of the file for the `run` of this name.
+pub fn text(run: &str, report: &Report<'_>) -> String {
+    let mut groups = Vec::new();
     for experiment in report.answered() {
         let prefix = slug(experiment.experiment.short_id());
         let answer = &experiment.answer;
         let mut of_answer = vec![NamedResult::new("answer", answer.for_print().join(" "))];
         of_answer.extend(answer.results.iter().cloned());
-        file.add(&experiment.heading(), &prefix, &of_answer);
+        groups.push(Group::new(experiment.heading(), &prefix, of_answer));
         for (index, shown) in experiment.figures.iter().enumerate() {
             let figure = shown.figure;
             let is_of_section = index == 0 && experiment.experiment.is_section;
             let prefix = if is_of_section { prefix.clone() } else { slug(&figure.id) };
-            file.add(&figure.title, &prefix, &results::of_figure(figure));
+            groups.push(Group::new(figure.title.clone(), &prefix, results::of_figure(figure)));
         }
     }
-    let fallbacks = glyph_fallbacks(&file.text);
-    file.text + &fallbacks
+    // The first definition of each name counts.
+    let mut names = BTreeSet::new();
+    for group in &mut groups {
+        group.results.retain(|result| names.insert(result.name.clone()));
+    }
+    let results = groups.iter().flat_map(|group| &group.results);
+    let texts: String = results.map(|result| marks::without_marks(&result.text)).collect();
+    let characters = Characters::of(&(texts + &text!("latex-not-measured")));
+    NumbersFile { run, characters, groups }.to_string()
 }
 
-struct NumbersFile {
-    text: String,
-    /// The names that are defined. The first definition of each counts.
-    names: BTreeSet<String>,
-}
-
-impl NumbersFile {
-    fn add(&mut self, heading: &str, prefix: &str, results: &[NamedResult]) {
-        self.text.push_str("%\n");
-        self.text.push_str(&latex_comment(heading));
-        for NamedResult { name, text } in results {
-            let parts = std::iter::once(prefix).chain(name.split('/'));
+impl Group {
+    fn new(heading: String, prefix: &str, mut results: Vec<NamedResult>) -> Self {
+        for result in &mut results {
+            let parts = std::iter::once(prefix).chain(result.name.split('/'));
             let parts: Vec<&str> = parts.filter(|part| !part.is_empty()).collect();
-            let name = parts.join("/");
-            if self.names.insert(name.clone()) {
-                let latex = if text == UNMEASURED {
-                    format!("\\distkvunmeasured{{{name}}}")
-                } else {
-                    prose(text)
-                };
-                let _ = writeln!(self.text, "\\distkvdefine{{{name}}}{{{latex}}}%");
-            }
+            result.name = parts.join("/");
         }
+        Self { heading, results }
     }
 }

@@ -15,7 +15,7 @@ pub fn answer(figure: &Figure) -> Option<Draft> {
     let mut sentences = locations(figure);
     if let Some(thesis) = published.first() {
         let texts = [thesis_location(thesis.plot), comparison_of_fits(first, thesis.plot)];
-        sentences.extend(texts.into_iter().flatten().map(|text| text + "."));
+        sentences.extend(texts.into_iter().flatten());
     }
     Some(Draft { sentences, table: wide_table(figure), notes: notes(figure), ..Draft::default() })
 }
@@ -27,8 +27,7 @@ pub fn locations(figure: &Figure) -> Vec<String> {
     if panels.len() > SENTENCES_MAX {
         return vec![text!("break-even-many", figure = &figure.id, count = panels.len())];
     }
-    let texts: Vec<String> = panels.into_iter().map(location).collect();
-    texts.iter().flat_map(|text| text.split(". ")).map(|text| format!("{text}.")).collect()
+    panels.into_iter().flat_map(location).collect()
 }
 
 #[cfg(test)]

@@ -3,7 +3,7 @@
 use super::phrases::{self, Sign};
 use super::template::Placeholders;
 use super::written::Blocks;
-use crate::text::results::{NamedResult, UNMEASURED};
+use crate::text::results::NamedResult;
 use std::collections::BTreeMap;
 
 /// The placeholders whose texts are results.
@@ -21,7 +21,7 @@ pub fn results(blocks: &Blocks<'_>) -> Vec<NamedResult> {
     }
     let mut results = Vec::new();
     let mut add = |name: String, text: Option<String>| {
-        results.push(NamedResult::new(name, text.unwrap_or_else(|| UNMEASURED.to_owned())));
+        results.push(NamedResult::new(name, text.unwrap_or_default()));
     };
     for (name, block) in by_name {
         add(name.to_owned(), block.map(whole_range));

@@ -167,7 +167,7 @@ fn a_named_block_has_its_numbers_whether_or_not_its_sentence_applies() {
             ("gain/highest", "3.0x"),
             ("gain/value", "300 ops/s"),
             ("gain/over-value", "100 ops/s"),
-            ("lost/best", "[not measured]"),
+            ("lost/best", ""),
         ] {
             assert!(results.contains(&NamedResult::new(name, text)), "{name}: {results:?}");
         }

@@ -4,10 +4,13 @@ use super::table::{coefficient_text, percent_text};
 use crate::analysis::break_even;
 use crate::figures::break_even::{BreakEven, BreakEvenPanel};
 use crate::figures::{Figure, Split};
+use crate::format::fixed_text;
 use crate::names::{rate_text, size_text};
 use crate::statistics::latency_model::{Outcome, Term};
 use crate::statistics::least_squares::Fit;
 use crate::text::results::slug;
+use distkv_experiment::language::in_english;
+use distkv_experiment::text;
 
 /// The name and the text of each number, such as `thesis/system/a` and `49 ms`. Empty unless
 /// `figure` is a break-even figure.
@@ -16,7 +19,9 @@ pub fn named_numbers(figure: &Figure) -> Vec<(String, String)> {
     for panel in BreakEvenPanel::all(figure) {
         let prefix = match (panel.subject.publication(), &figure.split) {
             (Some(publication), _) => format!("{}/", publication.name()),
-            (None, Some(Split::Parameter(_))) => format!("{}/", slug(&panel.subject.legend)),
+            (None, Some(Split::Parameter(_))) => {
+                format!("{}/", slug(&panel.subject.english_legend()))
+            }
             (None, Some(Split::Metric | Split::Source) | None) => String::new(),
         };
         let named = of_plot(panel.plot).into_iter();
@@ -54,7 +59,8 @@ fn of_plot(plot: &BreakEven) -> Vec<(String, String)> {
         }
     }
     for point in break_even::at_sizes(plot) {
-        let name = format!("bandwidth/{}", slug(&size(point.value_bytes).replace(' ', "")));
+        let size = in_english(|| size(point.value_bytes));
+        let name = format!("bandwidth/{}", slug(&size.replace(' ', "")));
         numbers.push((name, rate(point.rate_mbit)));
     }
     numbers
@@ -63,15 +69,16 @@ fn of_plot(plot: &BreakEven) -> Vec<(String, String)> {
 fn of_fit(system: &str, fit: &Fit) -> Vec<(String, String)> {
     let mut numbers = Vec::new();
     for (term, coefficient) in Term::ALL.into_iter().zip(&fit.coefficients) {
-        let unit = term.unit().map(|unit| format!(" {unit}")).unwrap_or_default();
         let name = format!("{system}/{}", term.symbol());
-        numbers.push((format!("{name}-margin"), coefficient_text(coefficient.margin) + &unit));
-        numbers.push((name, coefficient_text(coefficient.value) + &unit));
+        numbers.push((format!("{name}-margin"), coefficient_text(term, coefficient.margin)));
+        numbers.push((name, coefficient_text(term, coefficient.value)));
     }
+    let percent =
+        |share| text!("amount", number = percent_text(share), unit = text!("unit-percent"));
     numbers.extend([
-        (format!("{system}/r-squared"), format!("{:.3}", fit.r_squared)),
-        (format!("{system}/error"), percent_text(fit.error) + " %"),
-        (format!("{system}/left-out-error"), percent_text(fit.left_out_error) + " %"),
+        (format!("{system}/r-squared"), fixed_text(fit.r_squared, 3)),
+        (format!("{system}/error"), percent(fit.error)),
+        (format!("{system}/left-out-error"), percent(fit.left_out_error)),
     ]);
     numbers
 }

@@ -1,80 +1,46 @@
-//! The sentences that say where two systems break even. They have no full stop.
+//! The sentences that say where two systems break even.
 
 use super::table::coefficient_text;
 use crate::analysis::break_even::{self, Crossings, Discrepancy};
 use crate::figures::break_even::{BreakEven, BreakEvenPanel};
 use crate::figures::published::thesis::{CODED, LARGE_BYTES};
-use crate::format::listed;
+use crate::format::{fixed_text, listed, marks};
 use crate::names::{rate_text, size_text};
 use crate::statistics::latency_model::{Conditions, Outcome, Term};
+use crate::statistics::least_squares::FitError;
 use distkv_experiment::quantity::{GET, PUT};
+use distkv_experiment::text;
 
-/// Where the systems of `panel` break even, or why no such point can be named.
-pub fn location(panel: BreakEvenPanel<'_>) -> String {
-    let mark = if panel.subject.is_simulated() { " (simulated)" } else { "" };
-    unmarked_location(panel) + mark
+/// The sentences on where the systems of `panel` break even, or why no such point can be named. The
+/// first can stand alone.
+pub fn location(panel: BreakEvenPanel<'_>) -> Vec<String> {
+    let mut sentences = absence(panel)
+        .map(|sentence| vec![sentence])
+        .or_else(|| measured_location(panel))
+        .unwrap_or_else(|| fitted_location(panel));
+    if panel.subject.is_simulated() {
+        sentences.push(text!("break-even-simulated", system = panel.names()[0]));
+    }
+    sentences
 }
 
-fn unmarked_location(panel: BreakEvenPanel<'_>) -> String {
-    let plot = panel.plot;
-    let [subject, baseline] = panel.names();
-    let verb = verb(panel);
-    for (outcome, faster, slower) in
-        [(Outcome::SubjectFaster, subject, baseline), (Outcome::BaselineFaster, baseline, subject)]
-    {
-        if break_even::holds_throughout(plot, outcome) {
-            return format!(
-                "There is no break-even point in the measured range: {faster} {verb} faster than \
-                 {slower} throughout"
-            );
-        }
-    }
-    if let Some(sentence) = measured_location(panel) {
-        return sentence;
-    }
-    let unlocated = format!("No break-even point of {subject} and {baseline} can be located");
-    if let Err(error) = &plot.model {
-        return format!("{unlocated}, because {error}");
-    }
-    if let Some(crossings) = Crossings::new(plot) {
-        let clause = clause(plot, subject, verb, &crossings);
-        let caveat = match [Outcome::SubjectFaster, Outcome::BaselineFaster]
-            .map(|outcome| plot.count(outcome))
-        {
-            [0, 0] => "; no single point has a clear difference".to_owned(),
-            [0, _] => format!("; no single point shows {subject} as clearly faster"),
-            [_, 0] => format!("; no single point shows {baseline} as clearly faster"),
-            [_, _] => String::new(),
-        };
-        return format!(
-            "By the fitted model, {subject} and {baseline} break even {clause}{caveat}"
-        );
-    }
-    let thresholds = break_even::thresholds(plot);
-    let losses = plot.count(Outcome::BaselineFaster);
-    if thresholds.is_empty() && plot.decided_count() == 0 {
-        return format!("{unlocated}: neither is clearly faster at any measured point");
-    }
-    let tally = format!(
-        "{subject} is clearly faster at {} of the {} measured points, and {baseline} at {}",
-        plot.count(Outcome::SubjectFaster),
-        plot.points.len(),
-        if losses == 0 { "none".to_owned() } else { losses.to_string() }
-    );
-    if thresholds.is_empty() {
-        return format!("{unlocated}: {tally}");
-    }
-    let from = outermost(&thresholds, |point| format!("from {}", size_at_rate(plot, point)));
-    format!(
-        "{tally}. The fitted model locates no break-even curve, but the lead of {subject} is \
-         significant in it {from}"
-    )
+/// None unless one system is faster in the whole measured range.
+fn absence(panel: BreakEvenPanel<'_>) -> Option<String> {
+    let [system, baseline] = panel.names();
+    let (faster, slower) = if break_even::holds_throughout(panel.plot, Outcome::SubjectFaster) {
+        (system, baseline)
+    } else if break_even::holds_throughout(panel.plot, Outcome::BaselineFaster) {
+        (baseline, system)
+    } else {
+        return None;
+    };
+    Some(text!("break-even-absent", faster = faster, slower = slower, operation = operation(panel)))
 }
 
 /// The break-even points that the measurements bracket, if the model has none.
-fn measured_location(panel: BreakEvenPanel<'_>) -> Option<String> {
+fn measured_location(panel: BreakEvenPanel<'_>) -> Option<Vec<String>> {
     let plot = panel.plot;
-    let [subject, baseline] = panel.names();
+    let [system, baseline] = panel.names();
     let points = plot.measured_crossings();
     if points.is_empty() || Crossings::new(plot).is_some() {
         return None;
@@ -82,119 +48,177 @@ fn measured_location(panel: BreakEvenPanel<'_>) -> Option<String> {
     let crossings = Crossings::Sizes { points, is_subject_faster_above: true };
     let [low, high] = plot.bracketing_sizes()?.map(|size| size_text(size, &plot.sizes()));
     let mut sentences: Vec<String> = clear_lead(panel).into_iter().collect();
-    sentences.push(format!(
-        "Interpolated between the measured points, {subject} and {baseline} break even {}; the \
-         confidence intervals only place the crossing between {low} and {high}",
-        clause(plot, subject, verb(panel), &crossings)
+    sentences.push(text!(
+        "break-even-interpolated",
+        system = system,
+        baseline = baseline,
+        places = places(plot, &crossings),
+        advantage = advantage(panel, &crossings),
+        low = low,
+        high = high,
     ));
-    sentences.push(format!(
-        "Where {subject} is clearly slower, its latency is at most {:.0} % higher",
-        (100.0 * plot.largest_loss()?).ceil()
-    ));
-    Some(sentences.join(". "))
+    let percent = fixed_text((100.0 * plot.largest_loss()?).ceil(), 0);
+    sentences.push(text!("break-even-largest-loss", system = system, percent = percent));
+    Some(sentences)
 }
 
-/// The sizes from which the subject is clearly faster, at all bandwidths and at the lowest one.
+/// The sizes from which the system is clearly faster, at all bandwidths and at the lowest one.
 fn clear_lead(panel: BreakEvenPanel<'_>) -> Option<String> {
     let plot = panel.plot;
-    let [subject, baseline] = panel.names();
+    let [system, baseline] = panel.names();
     let everywhere = plot.size_of_clear_lead(f64::INFINITY)?;
-    let mut text = format!(
-        "{subject} {} faster than {baseline} at every measured point from {} upwards",
-        verb(panel),
-        size_text(everywhere, &plot.sizes())
-    );
     let rate = plot.rates().into_iter().reduce(f64::min)?;
-    if let Some(size) = plot.size_of_clear_lead(rate)
-        && size < everywhere
-    {
-        text.push_str(&format!(
-            ", and already from {} at {}",
-            size_text(size, &plot.sizes()),
-            rate_text(rate, &plot.rates())
-        ));
+    let least = plot.size_of_clear_lead(rate).unwrap_or(everywhere);
+    Some(text!(
+        if least < everywhere { "break-even-earlier-lead" } else { "break-even-lead" },
+        system = system,
+        baseline = baseline,
+        operation = operation(panel),
+        size = size_text(everywhere, &plot.sizes()),
+        least_size = size_text(least, &plot.sizes()),
+        bandwidth = rate_text(rate, &plot.rates()),
+    ))
+}
+
+fn fitted_location(panel: BreakEvenPanel<'_>) -> Vec<String> {
+    let plot = panel.plot;
+    let [system, baseline] = panel.names();
+    let Some(crossings) = Crossings::new(plot) else { return without_curve(panel) };
+    let mut sentences = vec![text!(
+        "break-even-fitted",
+        system = system,
+        baseline = baseline,
+        places = places(plot, &crossings),
+        advantage = advantage(panel, &crossings),
+    )];
+    match [Outcome::SubjectFaster, Outcome::BaselineFaster].map(|outcome| plot.count(outcome)) {
+        [0, 0] => sentences.push(text!("break-even-no-clear-point")),
+        [0, _] => sentences.push(text!("break-even-never-clearly-faster", system = system)),
+        [_, 0] => sentences.push(text!("break-even-never-clearly-faster", system = baseline)),
+        [_, _] => {}
     }
-    Some(text)
+    sentences
+}
+
+/// What can be said if there is no model, or if it has no break-even curve.
+fn without_curve(panel: BreakEvenPanel<'_>) -> Vec<String> {
+    let plot = panel.plot;
+    let [system, baseline] = panel.names();
+    let sentence = |id| {
+        text!(
+            id,
+            system = system,
+            baseline = baseline,
+            wins = plot.count(Outcome::SubjectFaster),
+            losses = plot.count(Outcome::BaselineFaster),
+            total = plot.points.len(),
+        )
+    };
+    match plot.model {
+        Err(FitError::TooFewPoints { needed }) => {
+            let id = "break-even-too-few-points";
+            return vec![text!(id, system = system, baseline = baseline, needed = needed)];
+        }
+        Err(FitError::RankDeficient) => return vec![sentence("break-even-undetermined")],
+        Ok(_) => {}
+    }
+    let thresholds = break_even::thresholds(plot);
+    if !thresholds.is_empty() {
+        let places = outermost(plot, &thresholds, "break-even-from-size");
+        let lead = text!("break-even-significant-lead", system = system, places = places);
+        vec![sentence("break-even-tally"), lead]
+    } else if plot.decided_count() == 0 {
+        vec![sentence("break-even-undecided")]
+    } else {
+        vec![sentence("break-even-unlocated")]
+    }
 }
 
 /// Where the systems of the thesis break even, for the sizes of its own curve.
 pub fn thesis_location(plot: &BreakEven) -> Option<String> {
-    let clause =
-        clause(plot, &CODED.name(), "writes", &Crossings::at_sizes_from(plot, LARGE_BYTES)?);
-    Some(format!("Fitted to the measurements of the thesis, the model breaks even {clause}"))
+    let crossings = Crossings::at_sizes_from(plot, LARGE_BYTES)?;
+    let system = CODED.name();
+    Some(text!(
+        "break-even-of-thesis",
+        thesis = marks::thesis(),
+        places = places(plot, &crossings),
+        advantage = text!(advantage_entry(&crossings), system = system, operation = "write"),
+    ))
 }
 
 /// The coefficients in which our fits differ most from those of the `thesis`.
 pub fn comparison_of_fits(ours: BreakEvenPanel<'_>, thesis: &BreakEven) -> Option<String> {
-    let mut found =
+    let found =
         break_even::discrepancies(ours.plot.model.as_ref().ok()?, thesis.model.as_ref().ok()?);
-    let Some(&Discrepancy { system, .. }) = found.first() else {
-        return Some("The coefficients of both studies agree within their intervals".to_owned());
+    let Some((first, others)) = found.split_first() else {
+        return Some(text!("break-even-fits-agree"));
     };
-    found.retain(|found| found.system == system);
-    found.truncate(2);
-    let clauses: Vec<String> =
-        found.iter().enumerate().map(|(index, one)| discrepancy_clause(one, index == 0)).collect();
-    Some(format!(
-        "The fits differ most for {}, whose {}",
-        ours.names()[system],
-        clauses.join(", and whose ")
+    let second = others.iter().find(|other| other.system == first.system);
+    let [term, theirs, our] = discrepancy_texts(first);
+    let [other_term, other_theirs, other_ours] = second.map(discrepancy_texts).unwrap_or_default();
+    Some(text!(
+        if second.is_some() { "break-even-fits-differ-twice" } else { "break-even-fits-differ" },
+        system = ours.names()[first.system],
+        thesis = marks::thesis(),
+        term = term,
+        theirs = theirs,
+        ours = our,
+        other_term = other_term,
+        other_theirs = other_theirs,
+        other_ours = other_ours,
     ))
 }
 
-fn discrepancy_clause(found: &Discrepancy, names_the_studies: bool) -> String {
-    let name = match found.term {
-        Term::Fixed => "fixed latency",
-        Term::PerByte => "time per byte",
-        Term::Transfers => "number of transfers",
-        Term::Headers => "header size",
-    };
-    let unit = found.term.unit().map(|unit| format!(" {unit}")).unwrap_or_default();
-    let (theirs, ours) = (coefficient_text(found.theirs), coefficient_text(found.ours));
-    if names_the_studies {
-        format!("{name} is {theirs}{unit} in the thesis and {ours}{unit} here")
-    } else {
-        format!("{name} is {theirs}{unit} against {ours}{unit}")
-    }
+/// The name of the term, and its coefficients in the thesis and here.
+fn discrepancy_texts(found: &Discrepancy) -> [String; 3] {
+    let name = text!(match found.term {
+        Term::Fixed => "break-even-fixed-latency",
+        Term::PerByte => "break-even-time-per-byte",
+        Term::Transfers => "break-even-transfers",
+        Term::Headers => "break-even-header-size",
+    });
+    [name, coefficient_text(found.term, found.theirs), coefficient_text(found.term, found.ours)]
 }
 
-/// The outermost `crossings`, and the side on which the `subject` is faster.
-fn clause(plot: &BreakEven, subject: &str, verb: &str, crossings: &Crossings) -> String {
+/// The outermost `crossings`.
+fn places(plot: &BreakEven, crossings: &Crossings) -> String {
     match crossings {
-        Crossings::Sizes { points, is_subject_faster_above } => {
-            let side = if *is_subject_faster_above { "larger" } else { "smaller" };
-            let places = outermost(points, |point| format!("at {}", size_at_rate(plot, point)));
-            format!("{places}, and {subject} {verb} {side} values faster")
-        }
-        Crossings::Rates { points, is_subject_faster_above } => {
-            let side = if *is_subject_faster_above { "higher" } else { "lower" };
-            let places = outermost(points, |point| {
-                let rate = rate_text(point.rate_mbit, &[]);
-                format!("at {rate} for {}", size_text(point.value_bytes, &plot.sizes()))
-            });
-            format!("{places}, and {subject} {verb} faster at {side} bandwidths")
-        }
+        Crossings::Sizes { points, .. } => outermost(plot, points, "break-even-at-size"),
+        Crossings::Rates { points, .. } => outermost(plot, points, "break-even-at-bandwidth"),
     }
 }
 
-/// `1.2 kB with 10 Mbit/s`.
-fn size_at_rate(plot: &BreakEven, point: Conditions) -> String {
-    let size = size_text(point.value_bytes, &plot.sizes());
-    format!("{size} with {}", rate_text(point.rate_mbit, &plot.rates()))
+/// The clause on the side of the `crossings` on which the system of `panel` is faster.
+fn advantage(panel: BreakEvenPanel<'_>, crossings: &Crossings) -> String {
+    text!(advantage_entry(crossings), system = panel.names()[0], operation = operation(panel))
 }
 
-/// The first and the last of `points` as a list.
-fn outermost(points: &[Conditions], text: impl Fn(Conditions) -> String) -> String {
+const fn advantage_entry(crossings: &Crossings) -> &'static str {
+    match crossings {
+        Crossings::Sizes { is_subject_faster_above: true, .. } => "break-even-larger-values",
+        Crossings::Sizes { .. } => "break-even-smaller-values",
+        Crossings::Rates { is_subject_faster_above: true, .. } => "break-even-higher-bandwidths",
+        Crossings::Rates { .. } => "break-even-lower-bandwidths",
+    }
+}
+
+/// The first and the last of `points` as a list, each in the words of the entry `id`.
+fn outermost(plot: &BreakEven, points: &[Conditions], id: &str) -> String {
+    let place = |point: &Conditions| {
+        let size = size_text(point.value_bytes, &plot.sizes());
+        text!(id, size = size, bandwidth = rate_text(point.rate_mbit, &plot.rates()))
+    };
     let mut texts: Vec<String> =
-        points.first().into_iter().chain(points.last()).map(|point| text(*point)).collect();
+        points.first().into_iter().chain(points.last()).map(place).collect();
     texts.dedup();
     listed(&texts)
 }
 
-fn verb(panel: BreakEvenPanel<'_>) -> &'static str {
+/// The selector for the verb of a sentence.
+fn operation(panel: BreakEvenPanel<'_>) -> &'static str {
     match panel.panel.metric.latency() {
-        Some((PUT, _)) => "writes",
-        Some((GET, _)) => "reads",
-        Some(_) | None => "responds",
+        Some((PUT, _)) => "write",
+        Some((GET, _)) => "read",
+        Some(_) | None => "other",
     }
 }

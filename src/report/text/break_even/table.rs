@@ -2,11 +2,12 @@
 
 use crate::figures::break_even::BreakEvenPanel;
 use crate::figures::{Figure, Split};
-use crate::format::listed;
 use crate::format::table::{Field, PageLayout, Pivot, Table};
+use crate::format::{fixed_text, listed, marks};
 use crate::statistics::latency_model::Term;
 use crate::statistics::least_squares::{Coefficient, Fit};
 use crate::trials::Note;
+use distkv_experiment::text;
 
 /// The fits for a terminal and the page: those of two studies side by side, and otherwise as
 /// [`narrow_table`] has them. None unless `figure` is a break-even figure with a fit.
@@ -22,11 +23,12 @@ pub fn narrow_table(figure: &Figure) -> Option<PageLayout> {
 fn layout(figure: &Figure, has_groups: bool) -> Option<PageLayout> {
     let panels = BreakEvenPanel::all(figure);
     let most_terms = term_count(&panels)?;
+    let roles = [text!("break-even-system-heading"), text!("break-even-baseline-heading")];
     let mut cells = Pivot::default();
     for panel in &panels {
         let Ok(model) = &panel.plot.model else { continue };
         let (group, columns) = if has_several_systems(figure) {
-            (Some(panel.names().join(" and ")), ["system", "baseline"])
+            (Some(listed(&panel.names())), roles.each_ref().map(String::as_str))
         } else if has_groups {
             (Some(panel.panel.name().to_owned()), panels[0].names())
         } else {
@@ -42,7 +44,7 @@ fn layout(figure: &Figure, has_groups: bool) -> Option<PageLayout> {
     let label_headings = vec![""; 1 + usize::from(has_groups)];
     Some(PageLayout {
         table: cells.table(&label_headings),
-        heading: formula(most_terms).to_owned(),
+        heading: formula(most_terms),
         label_columns: label_headings.len(),
     })
 }
@@ -55,37 +57,38 @@ const fn has_several_systems(figure: &Figure) -> bool {
 pub fn notes(figure: &Figure) -> Vec<String> {
     let panels = BreakEvenPanel::all(figure);
     let Some(term_count) = term_count(&panels) else { return Vec::new() };
-    let mut notes = vec![format!(
-        "The model is {}, fitted by least squares on relative errors; \u{b1} gives 95 % confidence \
-         intervals. Errors are mean relative errors, and the left-out error predicts each point \
-         from all others.",
-        formula(term_count)
-    )];
+    let mut notes = vec![text!("break-even-model-note", formula = formula(term_count))];
     let tallies: Vec<String> = panels.iter().filter_map(|panel| tally(figure, *panel)).collect();
     if !tallies.is_empty() {
-        notes.push(format!(
-            "Where one system is clearly faster, the fitted difference has the same sign at {}.",
-            listed(&tallies)
-        ));
+        notes.push(text!("break-even-agreement-note", tallies = listed(&tallies)));
     }
     if figure.origin().notes.contains_key(&Note::NO_PREDICTION) {
-        notes.push(
-            "The fit includes simulated points that the network does not limit, and for which the \
-             simulation is therefore no prediction."
-                .to_owned(),
-        );
+        notes.push(text!("break-even-simulation-note"));
     }
     notes
 }
 
-/// A coefficient for a sentence: with two significant digits, or as a whole number.
-pub fn coefficient_text(value: f64) -> String {
-    format!("{value:.*}", decimals(value))
+/// A coefficient of `term` with its unit: with two significant digits, or as a whole number.
+pub fn coefficient_text(term: Term, value: f64) -> String {
+    let number = fixed_text(value, decimals(value));
+    match unit(term) {
+        Some(unit) => text!("amount", number = number, unit = unit),
+        None => number,
+    }
 }
 
 /// A relative error in percent.
 pub fn percent_text(share: f64) -> String {
-    format!("{:.1}", 100.0 * share)
+    fixed_text(100.0 * share, 1)
+}
+
+fn unit(term: Term) -> Option<String> {
+    Some(text!(match term {
+        Term::Fixed => "unit-milliseconds",
+        Term::PerByte => "break-even-unit-per-byte",
+        Term::Transfers => return None,
+        Term::Headers => "unit-kilobytes",
+    }))
 }
 
 fn tally(figure: &Figure, panel: BreakEvenPanel<'_>) -> Option<String> {
@@ -93,9 +96,14 @@ fn tally(figure: &Figure, panel: BreakEvenPanel<'_>) -> Option<String> {
     if decided == 0 {
         return None;
     }
-    let whose =
-        if figure.split.is_some() { format!(" of {}", panel.panel.name()) } else { String::new() };
-    Some(format!("{} of {decided} points{whose}", panel.plot.agreeing_count()?))
+    let name =
+        if panel.panel.is_published() { marks::thesis() } else { panel.panel.name().to_owned() };
+    Some(text!(
+        if figure.split.is_some() { "break-even-agreeing-in-panel" } else { "break-even-agreeing" },
+        count = panel.plot.agreeing_count()?,
+        total = decided,
+        panel = name,
+    ))
 }
 
 /// The most terms that a model of the `panels` has.
@@ -104,38 +112,36 @@ fn term_count(panels: &[BreakEvenPanel<'_>]) -> Option<usize> {
     models.map(|model| model.subject.coefficients.len()).max()
 }
 
-const fn formula(term_count: usize) -> &'static str {
-    if term_count == Term::ALL.len() {
-        "latency = a + b\u{b7}size + (c\u{b7}size + d)/bandwidth"
-    } else {
-        "latency = a + b\u{b7}size + c\u{b7}size/bandwidth"
-    }
+fn formula(term_count: usize) -> String {
+    let has_headers = term_count == Term::ALL.len();
+    text!(if has_headers { "break-even-formula-with-headers" } else { "break-even-formula" })
 }
 
 /// The fields of a fit's column, each with the label of its row.
 fn fields(fit: &Fit, term_count: usize) -> Vec<(String, Field)> {
     let mut fields = Vec::new();
     for (index, term) in Term::ALL.into_iter().enumerate().take(term_count) {
-        let label = match term.unit() {
-            Some(unit) => format!("{} ({unit})", term.symbol()),
+        let label = match unit(term) {
+            Some(unit) => text!("label-with-unit", label = term.symbol(), unit = unit),
             None => term.symbol().to_owned(),
         };
         fields.push((label, fit.coefficients.get(index).map_or(Field::Empty, coefficient_field)));
     }
-    let r_squared = Field::Named(fit.r_squared.into(), format!("{:.3}", fit.r_squared));
+    let r_squared = Field::Named(fit.r_squared.into(), fixed_text(fit.r_squared, 3));
     let percent = |share: f64| Field::Named(share.into(), percent_text(share));
     fields.extend([
-        ("R\u{b2}".to_owned(), r_squared),
-        ("error (%)".to_owned(), percent(fit.error)),
-        ("left-out error (%)".to_owned(), percent(fit.left_out_error)),
-        ("points".to_owned(), Field::count(fit.left_out.len())),
+        (text!("break-even-r-squared"), r_squared),
+        (text!("break-even-error"), percent(fit.error)),
+        (text!("break-even-left-out-error"), percent(fit.left_out_error)),
+        (text!("break-even-points"), Field::count(fit.left_out.len())),
     ]);
     fields
 }
 
 fn coefficient_field(&Coefficient { value, margin }: &Coefficient) -> Field {
     let decimals = decimals(value.abs().max(margin)).max(decimals(10.0 * margin));
-    Field::Named(value.into(), format!("{value:.decimals$} \u{b1}{margin:.decimals$}"))
+    let [number, margin] = [value, margin].map(|number| fixed_text(number, decimals));
+    Field::Named(value.into(), format!("{number} \u{b1}{margin}"))
 }
 
 /// The decimals that give `value` two significant digits, up to three.

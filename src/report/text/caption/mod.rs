@@ -261,7 +261,7 @@ fn omissions(figure: &Figure, origin: &Origin) -> Vec<String> {
 }
 
 /// Makes a sentence of each of the `parts` that is not empty.
-fn sentences(parts: &[String]) -> String {
+pub fn sentences(parts: &[String]) -> String {
     let filled = parts.iter().filter(|part| !part.is_empty());
     let sentences: Vec<String> = filled.map(|part| capitalised(part) + ".").collect();
     sentences.join(" ")

@@ -3,118 +3,151 @@
 use crate::analysis::scope::Scope;
 use crate::figures::{Figure, Mechanism};
 use crate::format::{listed, number_text};
-use crate::names::policy_text;
-use crate::text::caption::setup::definition;
+use crate::text::caption::{self, setup::definition};
 use distkv_core::types::Code;
+use distkv_experiment::language::{find, in_english};
+use distkv_experiment::terms::{code_name, coded_system_in_sentence, policy_name};
+use distkv_experiment::text;
 use std::collections::BTreeSet;
 
-const STORE: &str = "DistKV, a key-value store that orders its writes with Multi-Paxos";
-/// The policies that the introduction describes, and what it says of each.
-const POLICIES: [(&str, &str); 3] = [
-    (
-        "replicate",
-        "Replication stores a full copy of each value on every node, and the leader sends that \
-         copy to each follower.",
-    ),
-    (
-        "chain",
-        "Chain replication also stores full copies, but each node forwards the value to the next, \
-         so the leader sends it only once. It is Multi-Paxos on the route of van Renesse and \
-         Schneider (OSDI 2004), not their protocol.",
-    ),
-    (
-        "craft",
-        "Erasure coding follows the protocol of CRaft (Wang et al., FAST 2020): the leader sends \
-         each follower only its own shard, and sends full copies while too many nodes are down for \
-         that. Unlike CRaft's leader, ours stores only a shard.",
-    ),
-];
-/// The policies that others have published, and their citations.
-const PUBLISHED_POLICIES: [(&str, &str); 3] = [
-    ("crossword", "Hu et al., arXiv:2509.07157"),
-    ("flexraft", "Zhang, Kang and Lee, ICPP 2023"),
-    ("rs-paxos", "Mu et al., HPDC 2014"),
-];
+/// All that the introduction is made from.
+pub struct Introduction<'a> {
+    pub scope: &'a Scope,
+    /// What the sections in the run's own setting cover. The examples are taken from these.
+    pub usual: &'a Scope,
+    /// The policy under evaluation, if a study names one.
+    pub system: Option<&'a str>,
+    pub figures: &'a [&'a Figure],
+}
 
 /// One sentence on what the run compares, which explains the name of its code.
 pub fn summary(scope: &Scope) -> String {
     match scope.usual_code() {
-        Some(code) if scope.has_replication => format!(
-            "This run compares erasure coding with replication in one key-value store: EC {code} \
-             {}, one shard per node, whereas replication stores a full copy on every node.",
-            shards(code)
-        ),
-        Some(code) => format!("This run measures erasure coding: EC {code} {}.", shards(code)),
-        None => format!("This run {}.", subject(scope)),
+        Some(code) if scope.has_replication() => about_code("summary-of-comparison", code),
+        Some(code) => about_code("summary-of-coding", code),
+        None if scope.policies.is_empty() => text!("summary-of-harness"),
+        None => text!("summary-of-store"),
     }
 }
 
-/// The paragraphs on what is compared, and on the systems that `figures` show.
-pub fn paragraphs(scope: &Scope, figures: &[&Figure]) -> Vec<String> {
-    let mut opening = vec![format!("This evaluation {}.", subject(scope))];
-    if let Some(code) = scope.usual_code() {
-        let overhead = number_text(f64::from(code.n()) / f64::from(code.k()));
-        opening.push(format!(
-            "EC {code} denotes a Reed-Solomon code that {}. Each node stores one shard, and any \
-             {} shards restore the value, so the shards occupy {overhead}x its size.",
-            shards(code),
-            count_text(code.k().into())
-        ));
-    }
-    if scope.code_count() > 1 {
-        opening.push("Other codes are named likewise.".to_owned());
-    }
-    let paragraphs = [opening, systems(scope, figures)].map(|sentences| sentences.join(" "));
-    paragraphs.into_iter().filter(|paragraph| !paragraph.is_empty()).collect()
-}
-
-fn subject(scope: &Scope) -> String {
-    if scope.policies.is_empty() {
-        "uses the benchmark harness of DistKV".to_owned()
-    } else if scope.has_replication && scope.code_count() > 0 {
-        format!("compares erasure coding (EC) with replication in {STORE}")
-    } else {
-        format!("measures {STORE}")
-    }
-}
-
-fn systems(scope: &Scope, figures: &[&Figure]) -> Vec<String> {
-    let has = |policy: &str| scope.policies.contains(policy);
-    let described = POLICIES.iter().filter(|(policy, _)| has(policy));
-    let mut sentences: Vec<String> = described.map(|(_, text)| (*text).to_owned()).collect();
-    let published = PUBLISHED_POLICIES.into_iter().filter(|(policy, _)| has(policy));
-    let published: Vec<String> =
-        published.map(|(policy, source)| format!("{} ({source})", policy_text(policy))).collect();
-    if !published.is_empty() {
-        sentences.push(format!("We have also implemented {} in DistKV.", listed(&published)));
-    }
-    let mechanisms: BTreeSet<Mechanism> =
-        figures.iter().flat_map(|figure| figure.origin().mechanisms).collect();
-    for mechanism in mechanisms {
-        if mechanism == Mechanism::AnyNodeWrites {
-            sentences.push("With leader writes, the default, clients write to the leader.".into());
+impl Introduction<'_> {
+    /// The sentences on what is compared.
+    pub fn opening(&self) -> Vec<String> {
+        let scope = self.scope;
+        let mut sentences = vec![text!(if scope.policies.is_empty() {
+            "introduction-of-harness"
+        } else if scope.has_replication() && scope.code_count() > 0 {
+            "introduction-of-comparison"
+        } else {
+            "introduction-of-store"
+        })];
+        let Some(code) = self.usual.usual_code().or_else(|| scope.usual_code()) else {
+            return sentences;
+        };
+        sentences.push(about_code("introduction-code", code));
+        if scope.code_count() > 1 {
+            sentences.push(text!("introduction-other-codes"));
         }
-        sentences.push(format!("{}.", definition(mechanism)));
+        sentences
     }
-    if !scope.other_stores.is_empty() {
-        let stores: Vec<&String> = scope.other_stores.iter().collect();
-        sentences.push(format!("The measurements include {}.", listed(&stores)));
+
+    /// The sentences on the systems that were measured.
+    pub fn systems(&self) -> Vec<String> {
+        let mut sentences = self.policies();
+        let mechanisms: BTreeSet<Mechanism> =
+            self.figures.iter().flat_map(|figure| figure.origin().mechanisms).collect();
+        for mechanism in mechanisms {
+            if mechanism == Mechanism::AnyNodeWrites {
+                sentences.push(text!("introduction-leader-writes"));
+            }
+            sentences.push(caption::sentences(&[definition(mechanism)]));
+        }
+        if !self.scope.other_stores.is_empty() {
+            let stores: Vec<&String> = self.scope.other_stores.iter().collect();
+            sentences.push(text!("introduction-other-stores", stores = listed(&stores)));
+        }
+        sentences
     }
-    sentences
+
+    fn code_of(&self, policy: &str) -> Option<Code> {
+        self.usual.code_of(policy).or_else(|| self.scope.code_of(policy))
+    }
+
+    fn policies(&self) -> Vec<String> {
+        let policies = &self.scope.policies;
+        let mut sentences = Vec::new();
+        if policies.contains("replicate") {
+            let replication = self.name_of("replicate");
+            sentences.push(text!("introduction-replicate", replication = replication));
+        }
+        if policies.contains("chain") {
+            sentences.push(text!("introduction-chain"));
+        }
+        if let Some(code) = self.code_of("craft")
+            && code.k() > 1
+        {
+            sentences.push(about_code("introduction-craft", code));
+        }
+        let cited = |policy: &String| find(&format!("introduction-source-{policy}"), &[]);
+        let published: Vec<String> = policies.iter().filter_map(cited).collect();
+        if !published.is_empty() {
+            sentences.push(text!("introduction-published", systems = listed(&published)));
+        }
+        for policy in policies.iter().filter(|policy| is_own(policy)) {
+            let (name, system) = (policy_name(policy), self.name_of(policy));
+            sentences.push(text!("introduction-own-policy", policy = name, system = system));
+        }
+        if let Some(policy) = self.system.filter(|policy| policies.contains(*policy)) {
+            sentences.push(text!("introduction-evaluated", system = self.name_of(policy)));
+        }
+        sentences
+    }
+
+    /// The name of the system that `policy` is in most sections.
+    fn name_of(&self, policy: &str) -> String {
+        let code = self.code_of(policy).map(|code| code.to_string());
+        coded_system_in_sentence(policy, &code.unwrap_or_default())
+    }
 }
 
-fn shards(code: Code) -> String {
+/// True for a policy that a user has added.
+fn is_own(policy: &str) -> bool {
+    in_english(|| find(&format!("policy-{policy}"), &[])).is_none()
+}
+
+/// The entry `id`, which explains `code`.
+fn about_code(id: &str, code: Code) -> String {
     let parity = code.n() - code.k();
-    format!(
-        "splits each value into {} data shards and adds {} parity {}",
-        count_text(code.k().into()),
-        count_text(parity.into()),
-        if parity == 1 { "shard" } else { "shards" }
+    text!(
+        id,
+        code = code_name(&code.to_string()),
+        data = text!("introduction-count", count = code.k()),
+        parity = text!("introduction-count", count = parity),
+        parity_count = parity,
+        overhead = number_text(f64::from(code.n()) / f64::from(code.k())),
     )
 }
 
-fn count_text(count: usize) -> String {
-    const WORDS: [&str; 10] =
-        ["no", "one", "two", "three", "four", "five", "six", "seven", "eight", "nine"];
-    WORDS.get(count).map_or_else(|| count.to_string(), |word| (*word).to_owned())
+#[cfg(test)]
+mod tests {
+    use super::*;
+    use crate::trials::Trial;
+    use distkv_experiment::Parameters;
+    use distkv_experiment::sample::sample;
+
+    #[test]
+    fn a_policy_of_the_user_is_introduced_and_no_system_that_was_not_measured() {
+        let parameters = Parameters {
+            policy: "cautious".to_owned(),
+            code: "4+3".to_owned(),
+            nodes: 7,
+            ..Parameters::default()
+        };
+        let scope = &Scope::new(&[Trial::new(sample("X", 0, parameters, 900))]);
+        let introduction =
+            Introduction { scope, usual: scope, system: Some("cautious"), figures: &[] };
+        let [policy, system] = introduction.systems().try_into().unwrap();
+        assert!(policy.contains("our own policy cautious"), "{policy}");
+        assert_eq!(system, "The system under evaluation is EC 4+3 (cautious).");
+    }
 }

@@ -1,11 +1,12 @@
 //! The rows of the setup table: all that the figures of the evaluation share.
 
-use crate::analysis::environment::{Environment, Property};
+use crate::analysis::environment::{Build, Environment, Property};
 use crate::analysis::scope::{Scope, Span};
 use crate::figures::{Figure, Origin};
-use crate::format::{capitalised, listed, trials_text};
+use crate::format::{alternatives, capitalised, fixed_text, listed, trials_text};
 use crate::text::caption::setup::has_outlying_interval;
-use crate::text::caption::trial_counts;
+use crate::text::caption::{sentences, trial_counts};
+use distkv_experiment::language::decimal;
 use distkv_experiment::stats::TRIALS_MIN;
 use distkv_experiment::text;
 
@@ -23,18 +24,24 @@ pub struct Setup<'a> {
 
 impl Setup<'_> {
     /// The heading and the text of each row that the run can fill.
-    pub fn rows(&self) -> Vec<(&'static str, String)> {
+    pub fn rows(&self) -> Vec<(String, String)> {
         let has_cluster = !self.scope.policies.is_empty();
+        let defaults = has_cluster.then(|| sentences(&[text!("shared-defaults")]));
         let mut rows = self.machine();
         rows.extend([
-            ("Software", self.software()),
-            ("Network", self.network()),
-            ("Defaults", if has_cluster { text!("shared-defaults") } else { String::new() }),
-            ("Trials", self.trials()),
-            ("Statistics", self.statistics()),
+            ("setup-software", self.software()),
+            ("setup-cluster", self.cluster().into_iter().collect()),
+            ("setup-network", self.network().into_iter().collect()),
+            ("setup-defaults", defaults.into_iter().collect()),
+            ("setup-trials", self.trials()),
+            ("setup-statistics", self.statistics()),
         ]);
-        rows.retain(|(_, text)| !text.is_empty());
-        rows.into_iter().map(|(heading, text)| (heading, capitalised(&text))).collect()
+        rows.retain(|(_, parts)| !parts.is_empty());
+        let row = |(heading, parts): (&str, Vec<String>)| {
+            let parts: Vec<String> = parts.iter().map(|part| capitalised(part)).collect();
+            (text!(heading), parts.join(" "))
+        };
+        rows.into_iter().map(row).collect()
     }
 
     fn values(&self, property: Property) -> Vec<&str> {
@@ -42,78 +49,72 @@ impl Setup<'_> {
         values.map(|(value, _)| value.as_str()).filter(|value| *value != "unknown").collect()
     }
 
-    /// The values of `property` in place of the braces of `pattern`; None if it is unknown.
-    fn phrase(&self, property: Property, pattern: &str) -> Option<String> {
+    /// The entry `id` with the values of `property`; None if it is unknown.
+    fn statement(&self, id: &str, property: Property) -> Option<String> {
         let values = self.values(property);
-        if values.is_empty() { None } else { Some(pattern.replace("{}", &values.join(" or "))) }
+        if values.is_empty() { None } else { Some(text!(id, value = alternatives(&values))) }
     }
 
-    fn machine(&self) -> Vec<(&'static str, String)> {
+    fn machine(&self) -> Vec<(&'static str, Vec<String>)> {
         let environment = self.environment;
         if environment.simulated_count == environment.trial_count {
-            return vec![("Machine", "simulated in all trials".to_owned())];
+            return vec![("setup-machine", vec![text!("setup-simulated")])];
         }
-        let processor = self.phrase(Property::Cpu, "{}");
-        let machine = [
-            processor.map(|text| text.replace("(R)", "").replace("(TM)", "")),
-            self.phrase(Property::Memory, "{} of memory"),
-        ];
-        let system = [
-            self.phrase(Property::Kernel, "Linux {}"),
-            self.phrase(Property::FileSystem, "data on {}"),
-        ];
+        let statements = |parts: [(&str, Property); 2]| {
+            parts.into_iter().filter_map(|(id, property)| self.statement(id, property)).collect()
+        };
+        let machine = [("setup-processor", Property::Cpu), ("setup-memory", Property::Memory)];
+        let system = [("setup-kernel", Property::Kernel), ("setup-files", Property::FileSystem)];
         let mut placements = Vec::new();
         if environment.has_measured_on_shared_machine {
-            placements.push("all nodes and clients on one machine".to_owned());
+            placements.push(text!("setup-shared-machine"));
         }
         let counts = environment.machine_counts.iter();
-        placements.extend(counts.map(|count| format!("nodes on {count} machines")));
+        placements.extend(counts.map(|count| text!("run-machines", count = count)));
         vec![
-            ("Machine", joined(machine, ", ")),
-            ("System", joined(system, ", ")),
-            ("Placement", placements.join(", or ")),
+            ("setup-machine", statements(machine)),
+            ("setup-system", statements(system)),
+            ("setup-placement", vec![text!("setup-placements", value = alternatives(&placements))]),
         ]
     }
 
-    fn software(&self) -> String {
+    fn software(&self) -> Vec<String> {
         let versions = self.environment.crate_versions.get("distkv").into_iter().flatten();
-        let versions: Vec<&str> = versions.map(String::as_str).collect();
-        let commits: Vec<String> = self.values(Property::Commit).into_iter().map(short).collect();
-        // The commits must not stand for builds whose commit is unknown.
-        let build =
-            if commits.is_empty() || commits.len() < self.values(Property::SourceDigest).len() {
-                self.phrase(Property::SourceDigest, "source digest {}")
-            } else {
-                Some(format!("commit {}", listed(&commits)))
-            };
-        let name = format!("DistKV {}", listed(&versions)).trim_end().to_owned();
-        let mut programs = vec![joined([Some(name), build], ", ")];
-        programs.extend(self.values(Property::OtherStore).into_iter().map(str::to_owned));
-        programs.join("; ")
+        let versions: Vec<&String> = versions.collect();
+        let builds = self.environment.cited_builds.iter().map(|build| match build {
+            Build::Commit(commit) => {
+                let digits: String = commit.chars().take(COMMIT_DIGITS).collect();
+                text!("setup-commit", commit = digits)
+            }
+            Build::SourceDigest(digest) => text!("setup-source-digest", digest = digest),
+        });
+        let builds: Vec<String> = builds.collect();
+        let is_changed = self.environment.has_uncommitted_changes;
+        let id = if is_changed { "setup-changed-build" } else { "setup-build" };
+        let ours = text!(id, versions = listed(&versions), builds = listed(&builds));
+        let others = self.statement("setup-other-stores", Property::OtherStore);
+        std::iter::once(ours).chain(others).collect()
     }
 
-    fn network(&self) -> String {
+    fn cluster(&self) -> Option<String> {
+        let sizes = self.scope.cluster_sizes?;
+        Some(text!("setup-nodes", nodes = span_text(sizes), count = sizes.greatest))
+    }
+
+    fn network(&self) -> Option<String> {
         let scope = self.scope;
-        let mut conditions = Vec::new();
-        if let Some(rates) = scope.rates {
-            conditions.push(format!("a bandwidth of {} Mbit/s", span_text(rates)));
+        let condition = |id, span: Option<Span>| Some(text!(id, value = span_text(span?)));
+        let conditions = [
+            condition("setup-bandwidth", scope.rates),
+            condition("setup-round-trip", scope.round_trips),
+            scope.has_sites.then(|| text!("setup-regions")),
+            condition("setup-loss", scope.losses),
+        ];
+        let conditions: Vec<String> = conditions.into_iter().flatten().collect();
+        if conditions.is_empty() {
+            return scope.has_loopback.then(|| text!("setup-loopback"));
         }
-        if let Some(times) = scope.round_trips {
-            conditions.push(format!("a round-trip time of {} ms", span_text(times)));
-        }
-        if scope.has_sites {
-            conditions.push("the round-trip times between regions".to_owned());
-        }
-        if let Some(losses) = scope.losses {
-            conditions.push(format!("{} % packet loss", span_text(losses)));
-        }
-        if !conditions.is_empty() {
-            format!("emulated where a figure says so, with {}", listed(&conditions))
-        } else if scope.has_loopback {
-            "loopback, without a bandwidth limit".to_owned()
-        } else {
-            String::new()
-        }
+        Some(text!("setup-emulated", conditions = listed(&conditions)))
     }
 
     fn origin(&self) -> Origin {
@@ -121,62 +122,51 @@ impl Setup<'_> {
         origins.reduce(Origin::merged).unwrap_or_default()
     }
 
-    fn trials(&self) -> String {
-        let mut total = trials_text(self.scope.trial_count);
-        if let Some(seconds) = self.seconds {
-            total = format!("{total} in {}", duration_text(seconds));
+    fn trials(&self) -> Vec<String> {
+        let mut parts = vec![text!(
+            if self.seconds.is_some() { "setup-timed-trials" } else { "setup-untimed-trials" },
+            trials = trials_text(self.scope.trial_count),
+            time = self.seconds.map(duration_text).unwrap_or_default(),
+            per_point = trial_counts(&self.origin()),
+        )];
+        match self.values(Property::Day)[..] {
+            [] => {}
+            [day] => parts.push(text!("setup-day", day = day)),
+            [first, .., last] => parts.push(text!("setup-days", first = first, last = last)),
         }
-        let days = self.values(Property::Day);
-        let period = match days.as_slice() {
-            [] => None,
-            [day] => Some(format!("on {day}")),
-            [first, .., last] => Some(format!("from {first} to {last}")),
-        };
-        let per_point = format!("{} per point", trial_counts(&self.origin()));
-        joined([Some(joined([Some(total), period], " ")), Some(per_point)], "; ")
+        parts
     }
 
-    fn statistics(&self) -> String {
+    fn statistics(&self) -> Vec<String> {
         let trials_max = self.origin().trials_max;
         if trials_max <= 1 {
-            return "each point is from a single trial, and has no confidence interval".to_owned();
+            return vec![text!("setup-single-trials")];
         }
-        let mut sentences = vec!["Points and bars are geometric means over their trials"];
+        let mut parts = vec![text!("setup-means")];
         if trials_max >= TRIALS_MIN {
-            sentences
-                .push("The 95 % confidence intervals are Student's t intervals of the logarithms");
+            parts.push(text!("setup-intervals"));
         }
         if self.figures.iter().any(|figure| figure.has_baseline()) {
-            sentences.push("Ratios to a baseline come from paired trials");
+            parts.push(text!("setup-pairs"));
         }
-        let arrowheads = text!("shared-arrowheads");
         if self.figures.iter().flat_map(|figure| &figure.panels).any(has_outlying_interval) {
-            sentences.push(&arrowheads);
+            parts.push(sentences(&[text!("shared-arrowheads")]));
         }
-        sentences.join(". ")
+        parts
     }
 }
 
 /// A time in the unit that suits it: `1.5 s`, `40 s` or `12 minutes`.
 pub fn duration_text(seconds: f64) -> String {
-    match seconds {
-        ..9.95 => format!("{} s", (seconds * 10.0).round().max(1.0) / 10.0),
-        ..120.0 => format!("{seconds:.0} s"),
-        _ => format!("{:.0} minutes", seconds / 60.0),
-    }
-}
-
-/// A commit with fewer digits, and with any remark that follows it.
-fn short(commit: &str) -> String {
-    let (hash, remark) = commit.split_at(commit.find(' ').unwrap_or(commit.len()));
-    hash.chars().take(COMMIT_DIGITS).chain(remark.chars()).collect()
+    let number = match seconds {
+        ..9.95 => decimal((seconds * 10.0).round().max(1.0) / 10.0),
+        ..120.0 => fixed_text(seconds, 0),
+        _ => return text!("setup-minutes", minutes = fixed_text(seconds / 60.0, 0)),
+    };
+    text!("amount", number = number, unit = text!("unit-seconds"))
 }
 
 fn span_text(span: Span) -> String {
-    let [least, greatest] = [span.least, span.greatest].map(|value| value.to_string());
-    if least == greatest { least } else { format!("{least} to {greatest}") }
-}
-
-fn joined<const N: usize>(parts: [Option<String>; N], separator: &str) -> String {
-    parts.into_iter().flatten().collect::<Vec<_>>().join(separator)
+    let [low, high] = [span.least, span.greatest].map(decimal);
+    if low == high { low } else { text!("range", low = low, high = high) }
 }

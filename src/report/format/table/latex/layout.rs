@@ -33,11 +33,6 @@ impl PageLayout {
         self.typeset().tabulars
     }
 
-    /// True if it is longer than a page.
-    pub fn is_long(&self) -> bool {
-        self.typeset().tabulars.len() > 1
-    }
-
     /// An upper estimate of its width in em.
     pub fn width_em(&self) -> f64 {
         self.typeset().width

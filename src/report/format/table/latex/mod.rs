@@ -6,8 +6,18 @@ mod tabular;
 
 pub use layout::PageLayout;
 
-fn environment(alignment: &str, body: &str) -> String {
-    format!("\\begin{{tabular}}{{{alignment}}}\n\\toprule\n{body}\\bottomrule\n\\end{{tabular}}")
+use askama::Template;
+
+/// A table with booktabs' rules, which is reduced if it is wider than the line.
+#[derive(Template)]
+#[template(path = "tabular.tex", syntax = "latex", escape = "none")]
+pub struct Tabular<'a> {
+    /// The argument of the environment.
+    pub columns: &'a str,
+    /// In LaTeX.
+    pub rows: &'a str,
+    /// True for `\footnotesize` and narrow gaps, instead of those of the document.
+    pub is_small: bool,
 }
 
 /// One row of `cells`, which are LaTeX already. Without the guard, LaTeX would read a row that

@@ -3,7 +3,7 @@
 //! The limits are those of a page with one column in the class `article`, at 10, 11 and 12 points.
 
 use super::cell::{Cell, Role, stacked_width, text_width, widest_word};
-use super::{environment, latex_row};
+use super::{Tabular, latex_row};
 use std::ops::Range;
 
 /// A label is not wrapped to less than this width in em.
@@ -324,14 +324,9 @@ impl Setter<'_> {
     }
 
     fn tabular(&self, page: &Block) -> String {
-        let tabular = environment(&format!("l{}", "r".repeat(self.widths.len() - 1)), &page.latex);
-        if self.style == Style::Plain {
-            return tabular + "\n";
-        }
-        let padding = self.style.padding() / 2.0;
-        format!(
-            "{{\\footnotesize\\setlength{{\\tabcolsep}}{{{padding}em}}\\noindent\n{tabular}}}\n"
-        )
+        let columns = &format!("l{}", "r".repeat(self.widths.len() - 1));
+        let is_small = self.style != Style::Plain;
+        Tabular { columns, rows: page.latex.trim_end(), is_small }.to_string()
     }
 }
 
