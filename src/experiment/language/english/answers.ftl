@@ -139,7 +139,6 @@ break-even-many = The figure { $figure } shows where each of the { $count } syst
 
 ## The comparison with the original thesis
 
-thesis-setup = These trials keep the setup of { $thesis }.
 thesis-tally = { $reproduced ->
     [0] We reproduce 0 of the { $tested } findings that we tested.
    *[other] We reproduce { $reproduced } of the { $tested } findings that we tested: { $findings }.

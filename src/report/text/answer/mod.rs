@@ -99,7 +99,6 @@ pub fn answer(evidence: Evidence<'_>) -> AnswerText {
         if written.is_some() || !blocks.has_answers() { blocks.caveat() } else { None };
     let Draft { mut sentences, caveat, advice, table, terminal_table, mut notes, printed_notes } =
         written.unwrap_or_else(|| sweep::answer(evidence));
-    sentences.extend(published::kept_setup(experiment, main));
     sentences.extend(blocks.findings());
     if let Some((configurations, _)) = configurations {
         sentences.extend(faults::sentences(configurations));

@@ -8,16 +8,10 @@ use crate::figures::Figure;
 use crate::format::table::{Field, Table};
 use crate::format::{Bounded, listed, marks, ratio_number};
 use crate::points::Point;
-use distkv_experiment::{Experiment, text};
+use distkv_experiment::text;
 
 /// Up to this error, our ratios agree with those of the FlexRaft paper.
 const AGREEING_PERCENT_MAX: f64 = 10.0;
-
-/// Says that `figure` has the setup of the thesis, if it stands beside the measurements of that.
-pub fn kept_setup(experiment: &Experiment, figure: &Figure) -> Option<String> {
-    let applies = experiment.is_beside_thesis && figure.publication().is_some();
-    applies.then(|| text!("thesis-setup", thesis = marks::thesis()))
-}
 
 /// Which findings of the thesis we reproduce; None if the run has tested none.
 pub(super) fn thesis(figures: &[&Figure], points: &[&Point<'_>]) -> Option<Draft> {

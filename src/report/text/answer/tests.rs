@@ -11,6 +11,7 @@ use crate::trials::Trial;
 use distkv_experiment::quantity::{
     CLIENTS_COUNT, CURVE_RECORDS_COUNT, IDLE_SHARE, SEARCH_CUT_COUNT,
 };
+use distkv_experiment::sample::sample;
 use distkv_experiment::{PhaseResult, TrialResult, Wording};
 
 fn answer_from(experiment: &Experiment, figures: &[Figure], trials: &[Trial]) -> AnswerText {
@@ -115,24 +116,42 @@ fn every_finding_that_applies_stands_between_the_answer_and_the_caveat() {
 }
 
 #[test]
-fn general_sentences_name_their_systems_and_conditions_after_any_change() {
+fn a_sentence_names_its_systems_and_conditions_and_appears_once() {
     let block = "of = 'policy=craft'\nover = 'policy=replicate'\nat.loss_percent = 'highest'\n\
                  otherwise = '{over} trails {of} at {at}.'";
     let mut written = answer_and_caveat(block, "of = 'policy=chain'\notherwise = 'Absent.'");
     written.findings = written.answers.clone();
-    let mut sweep = LossSweep::new(&[("craft", &[2.0, 3.0])]);
-    sweep.experiment.is_section = true;
-    sweep.experiment.overridden = vec!["clients=1".to_owned()];
-    let answer = sweep_answer(&sweep, Some(&written));
+    let answer = sweep_answer(&LossSweep::new(&[("craft", &[2.0, 3.0])]), Some(&written));
     assert_eq!(answer.sentences, ["Five-way replication trails EC 3+2 at 1 % packet loss."]);
-    assert!(answer.notes.is_empty(), "{answer:?}");
+    assert!(answer.notes[0].contains("'policy=chain'"), "{answer:?}");
+}
+
+#[test]
+fn a_section_keeps_its_sentences_after_a_change_and_has_no_note_on_absent_systems() {
+    let mut experiments = Experiment::built_in().unwrap();
+    experiments.retain(|experiment| experiment.id == "chapter-regions");
+    let planned = Experiment { repeats: 1, ..experiments[0].clone() }.trials(1).unwrap();
+    let results: Vec<TrialResult> = planned
+        .into_iter()
+        .filter(|trial| trial.config.policy != "hybrid")
+        .map(|trial| sample(&trial.experiment, 0, trial.config, 900))
+        .collect();
+    let trials = Trial::from_results(&results);
+    let figures = build_all(&experiments, &PointTable::new(&trials)).unwrap();
+    let answer = answer_from(&experiments[0], &figures, &trials);
+    assert_eq!(answer.notes, ["Each point has one trial."]);
+    experiments[0].overridden = vec!["clients=2".to_owned()];
+    assert_eq!(answer_from(&experiments[0], &figures, &trials).sentences, answer.sentences);
 }
 
 #[test]
 fn a_paper_gets_the_limits_of_the_trials_without_the_advice() {
     let bounded = sweep_answer(&with_limited_peaks(2.0, &["craft"]), None);
     assert_eq!(bounded.for_print()[1..], ["Some peaks are only lower bounds (\u{2265})."]);
-    let simulated = LossSweep::with_fixed("target = 'sim'", &[("craft", &[2.0])]);
+    let mut simulated = LossSweep::new(&[("craft", &[2.0])]);
+    for result in &mut simulated.results {
+        result.provenance.simulated = true;
+    }
     assert_eq!(sweep_answer(&simulated, None).for_print()[1..], ["Results are simulated."]);
     let noisy = sweep_answer(&LossSweep::noisy(&[("craft", &[1.4])]), None);
     assert!(noisy.sentences[1].contains("--budget"), "{noisy:?}");
@@ -272,7 +291,7 @@ fn overloads_and_the_routes_of_a_single_system() {
     let mut results = Vec::new();
     for trial in experiment.trials(1).unwrap() {
         let latency_us = if trial.config.by_name()["write_to"] == "any" { 1000 } else { 4000 };
-        results.push(distkv_experiment::sample::sample("X", 0, trial.config, latency_us));
+        results.push(sample("X", 0, trial.config, latency_us));
     }
     let figure = crate::figures::samples::figure(&experiment, &results);
     let analysis = FigureAnalysis::new(&figure);
