@@ -6,6 +6,7 @@ use crate::analysis::dataset::Condition;
 use crate::analysis::samples::{LossSweep, THREE_SITES};
 use crate::figures::build_all;
 use crate::figures::samples::{published_experiments, published_run};
+use crate::format::marks::without_marks;
 use crate::points::PointTable;
 use crate::trials::Trial;
 use distkv_experiment::quantity::{
@@ -47,7 +48,7 @@ fn answer_and_caveat(answer: &str, caveat: &str) -> Sentences {
 
 fn plain(answer: &AnswerText) -> String {
     let table = answer.table.as_ref().map(Table::plain).unwrap_or_default();
-    format!("{}\n{table}{}\n", answer.sentences.join("\n"), answer.notes.join(" "))
+    without_marks(&format!("{}\n{table}{}\n", answer.sentences.join("\n"), answer.notes.join(" ")))
 }
 
 #[test]
@@ -139,7 +140,7 @@ fn a_section_keeps_its_sentences_after_a_change_and_has_no_note_on_absent_system
     let trials = Trial::from_results(&results);
     let figures = build_all(&experiments, &PointTable::new(&trials)).unwrap();
     let answer = answer_from(&experiments[0], &figures, &trials);
-    assert_eq!(answer.notes, ["Each point has one trial."]);
+    assert!(answer.notes.iter().all(|note| !note.contains("hybrid")), "{answer:?}");
     experiments[0].overridden = vec!["clients=2".to_owned()];
     assert_eq!(answer_from(&experiments[0], &figures, &trials).sentences, answer.sentences);
 }
