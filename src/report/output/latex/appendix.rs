@@ -11,7 +11,6 @@ use crate::model::{Chapter, ExperimentReport, Report, SupportingFigure, View};
 use crate::text::{environment, predictions, quality};
 use askama::Template;
 use distkv_experiment::atomic_file::{ResultError, write_generated};
-use distkv_experiment::language::decimal;
 use distkv_experiment::text;
 use std::path::{Path, PathBuf};
 
@@ -140,7 +139,7 @@ fn prediction_rows<'a>(report: &'a Report<'_>) -> Vec<PredictionRow<'a>> {
         result: result(prediction),
         verdict: text!(
             "appendix-threshold-and-verdict",
-            threshold = decimal(&prediction.threshold),
+            threshold = predictions::threshold(prediction),
             verdict = predictions::verdict_word(prediction.outcome)
         ),
         figure: figure_reference(&included, *figure),

@@ -101,8 +101,9 @@ fn set_word(word: &str) -> String {
 
 /// True for the end of a name such as `Replication (5x)`, which must read as it does in the figures.
 fn is_replica_count(word: &str) -> bool {
-    let count =
-        word.strip_prefix('(').and_then(|rest| rest.split_once("x)").or(rest.split_once("x,")));
+    let count = word
+        .strip_prefix('(')
+        .and_then(|rest| rest.split_once("x)").or_else(|| rest.split_once("x,")));
     count.is_some_and(|(count, _)| count.parse::<u8>().is_ok())
 }
 

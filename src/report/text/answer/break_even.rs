@@ -34,6 +34,7 @@ pub fn locations(figure: &Figure) -> Vec<String> {
 mod tests {
     use super::*;
     use crate::figures::break_even::samples::{GRID, coded_takes, figure, scattered};
+    use crate::format::marks::without_marks;
     use crate::text::break_even::named_numbers;
 
     #[test]
@@ -61,7 +62,7 @@ mod tests {
         ] {
             lines.extend(locations(&other));
         }
-        insta::assert_snapshot!(lines.join("\n"));
+        insta::assert_snapshot!(without_marks(&lines.join("\n")));
 
         let numbers = named_numbers(&thesis);
         for (name, text) in [
