@@ -197,10 +197,8 @@ impl Plan {
         let planned: BTreeSet<&str> = self.trials.iter().map(|one| &*one.experiment).collect();
         let uses_study = |file: &Experiment| planned.contains(&*file.id) && file.is_section;
         if !self.request.setting.is_empty() && !self.files.iter().any(uses_study) {
-            return Err(PlanError::Refused(format!(
-                "{} changes only the sections of the chapter, and this run has none; use --set",
-                self.request.setting[0].0
-            )));
+            let option = &self.request.setting[0].0;
+            notice(&format!("{option} has no effect, because this run has no section; use --set"));
         }
         if kept::studies(&self.out).iter().all(|earlier| earlier.has_setting_of(&self.study)) {
             return Ok(());

@@ -46,10 +46,15 @@ pub fn in_place_of(out: &Path, given: &Path) -> Option<PathBuf> {
     };
     let is_default = given == Path::new(DEFAULT_EXPERIMENTS_DIR);
     // The sections of the versions without studies had other points than the present ones.
-    let has = |name: &str| out.join(&copies).join(name).is_file();
-    let has_original = if is_default { has(RECORD) || !has(PLACE) } else { given.exists() };
+    let is_older = has_copies(&out.join(&copies)) && !out.join(&copies).join(RECORD).is_file();
+    let has_original = if is_default { !is_older } else { given.exists() };
     let copy = if out.join(&beside).is_file() { beside } else { copies };
     ((is_moved || !has_original) && out.join(&copy).exists()).then_some(copy)
+}
+
+/// True if a run has put its copies into `folder`.
+pub(super) fn has_copies(folder: &Path) -> bool {
+    folder.join(PLACE).is_file()
 }
 
 /// The study with which the run in `out` is presented, if its experiments are read from `path`.

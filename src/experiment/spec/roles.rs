@@ -43,6 +43,10 @@ impl Experiment {
                 .flat_map(|panel| panel.only.values_mut().chain(panel.except.values_mut()));
             figure.only.values_mut().chain(of_panels).for_each(|value| variables.replace(value));
         }
+        let sides = self.claims.iter_mut().flat_map(|claim| claim.iter_mut());
+        for side in sides.filter_map(|(_, side)| side.as_table_mut()) {
+            side.iter_mut().for_each(|(_, value)| variables.replace(value));
+        }
         for blocks in [&mut self.answers, &mut self.findings, &mut self.catches] {
             *blocks = blocks.iter().flat_map(|block| variables.blocks(block)).collect();
         }

@@ -53,9 +53,16 @@ pub(super) fn single(file: &Path, listed: &[String]) -> Result<Experiment, SpecE
     })
 }
 
-/// A file of the user's follows the setting unless it says otherwise.
-fn as_section(experiment: Experiment, name: &str, order: i64) -> Experiment {
-    let follows_setting = experiment.follows_setting.or(Some(is_toml(Path::new(name))));
+/// A file of the user's follows the setting unless it says otherwise. A built-in one runs in every
+/// profile once it is listed.
+fn as_section(mut experiment: Experiment, name: &str, order: i64) -> Experiment {
+    let is_own = is_toml(Path::new(name));
+    if !is_own {
+        for profile in experiment.profile.values_mut() {
+            profile.repeats.take_if(|repeats| *repeats == 0);
+        }
+    }
+    let follows_setting = experiment.follows_setting.or(Some(is_own));
     Experiment { is_section: true, order: Some(order), follows_setting, ..experiment }
 }
 

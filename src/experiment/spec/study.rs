@@ -5,7 +5,7 @@
 
 use super::assignment::{Assignment, REPEATS};
 use super::folder::{folder_of, unreadable};
-use super::{Experiment, SpecError, Values};
+use super::{Experiment, SpecError, Values, kept};
 use crate::model::parameters::Parameters;
 use distkv_core::config::{NamedPolicy, Policy};
 use distkv_store::system::text;
@@ -130,10 +130,10 @@ impl Study {
         self.setting.get("policy").and_then(Value::as_str).unwrap_or_default()
     }
 
-    /// The record in `folder`, if there is one.
+    /// The record in `folder`, if that holds a run's copies and has one.
     pub(super) fn recorded_in(folder: &Path) -> Result<Option<Self>, SpecError> {
         let file = folder.join(RECORD);
-        if !file.is_file() {
+        if !file.is_file() || !kept::has_copies(folder) {
             return Ok(None);
         }
         let source = text::read(&file).map_err(|error| unreadable(&file, &error))?;

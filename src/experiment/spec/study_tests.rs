@@ -119,6 +119,7 @@ fn a_study_has_the_sections_that_it_lists() {
     let all = study_in(dir.path(), text).unwrap();
     let ids: Vec<&str> = all.iter().map(|experiment| &*experiment.id).collect();
     assert_eq!(ids, ["chapter-stages", "mine", "chapter-load"]);
+    assert_eq!(all[0].clone().under_profile("quick").unwrap().repeats, first_round());
     let points = all[1].points().unwrap();
     assert_eq!(distinct(&points, |point| point.code.clone()), ["1+6", "4+3"]);
     assert!(points.iter().all(|point| point.rate_mbit == 1000.0 && point.value_bytes == 16384));
