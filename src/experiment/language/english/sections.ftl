@@ -3,16 +3,16 @@
 break-even-title = Break-even curve
 break-even-question = When is erasure coding faster than replication?
 break-even-remark =
-    This section keeps the setup of the original thesis, whatever the default point is: the code is
+    This section keeps the setup of Wibisono (2025), whatever the default point is: the code is
     2+3, and all nodes and the client share one link. The coefficients of the model are the fixed
     latency (a), the processing time per byte (b), the number of times that a value crosses the link
     (c), and the size of the headers (d).
 break-even-figure = Break-even curves of the write latency
 
-thesis-title = Comparison with the thesis
-thesis-question = Do we reproduce the thesis?
+thesis-title = Comparison with Wibisono (2025)
+thesis-question = Do we reproduce Wibisono (2025)?
 thesis-remark =
-    This section keeps the setup of the original thesis, whatever the default point is: the code is
+    This section keeps the setup of Wibisono (2025), whatever the default point is: the code is
     2+3, and all nodes and the client share one link.
 thesis-figure = Relative latency by bandwidth and value size
 thesis-write-by-size = Mean write latency by value size
