@@ -471,3 +471,58 @@ fn the_parts_that_steer_get_no_hold_of_consensus() {
         }
     }
 }
+
+/// The beginnings of the ids that code derives from data, such as the key of a parameter.
+const DERIVED_IDS: [&str; 16] = [
+    "answer-family-",
+    "configurations-",
+    "fault-reason-",
+    "in-sentence-",
+    "introduction-source-",
+    "metric-",
+    "note-",
+    "operation-",
+    "parameter-",
+    "phrase-",
+    "policy-",
+    "predicted-",
+    "site-",
+    "system-",
+    "value-",
+    "verdict-column-",
+];
+
+/// The ids in `text` that follow `opening`.
+fn ids_after<'a>(text: &'a str, opening: &str) -> Vec<&'a str> {
+    let ends_id = |c: char| !matches!(c, 'a'..='z' | '0'..='9' | '-');
+    let ids = text.split(opening).skip(1).filter_map(|rest| rest.split(ends_id).next());
+    ids.filter(|id| !id.is_empty()).collect()
+}
+
+#[test]
+fn the_catalogue_has_the_entries_that_are_used_and_no_others() {
+    let catalogue = distkv_experiment::language::ENGLISH.lines();
+    let entries = catalogue.filter(|line| line.starts_with(|c: char| c.is_ascii_lowercase()));
+    let entries: Vec<&str> = entries.filter_map(|line| line.split(' ').next()).collect();
+    let mut users = sources(&["src/experiment", "src/report", "src/cli"]);
+    users.retain(|source| !source.path.contains("tests"));
+    for (folder, ending) in [("src/report", "html"), ("src/report", "tex"), ("experiments", "toml")]
+    {
+        users.extend(files(&[folder], ending));
+    }
+    let mut problems = Vec::new();
+    let mut unused = entries.clone();
+    unused.retain(|id| !DERIVED_IDS.iter().any(|prefix| id.starts_with(prefix)));
+    for Source { path, text } in &users {
+        // Without white space, each id directly follows its macro.
+        let text: String = production(text).split_whitespace().collect();
+        let named = ids_after(&text, if path.ends_with(".toml") { "\"@" } else { "text!(\"" });
+        for id in named.iter().filter(|id| !entries.contains(id)) {
+            problems.push(format!("{path}: the catalogue has no entry '{id}'"));
+        }
+        let quoted = [ids_after(&text, "\""), ids_after(&text, "\"@")].concat();
+        unused.retain(|id| !quoted.contains(id));
+    }
+    problems.extend(unused.iter().map(|id| format!("nothing uses the entry '{id}'")));
+    report(&problems);
+}

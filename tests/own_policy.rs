@@ -34,6 +34,7 @@ fn main() -> ExitCode {
         trial("it_is_simulated", it_is_simulated),
         trial("it_is_measured_again_after_an_edit", it_is_measured_again_after_an_edit)
             .with_ignored_flag(true),
+        trial("it_has_a_bound_of_its_own", it_has_a_bound_of_its_own).with_ignored_flag(true),
         trial("a_node_without_it_is_named", a_node_without_it_is_named),
     ];
     // A process that starts while a program is written would keep that file busy.
@@ -77,6 +78,21 @@ fn it_is_measured_again_after_an_edit(own: &Path, dir: &Path) {
     std::fs::copy(own, &edited).unwrap();
     std::fs::write(&edited, [std::fs::read(own).unwrap(), vec![0]].concat()).unwrap();
     assert!(run(&edited, dir, line, 0).contains("\nTrials: 2 run."));
+}
+
+fn it_has_a_bound_of_its_own(own: &Path, dir: &Path) {
+    let experiment = "id = 'x'\nbaseline = 'replicate'\nrepeats = 1\n\
+        axes.policy = ['replicate', 'craft', 'cautious']\n\
+        fixed = { target = 'sim', rate_mbit = 50, records = 16, duration_ms = 100 }\n\
+        [[figures]]\nid = 'x'\ntitle = 'x'\nx = 'nodes'\ny = 'throughput'\nseries = ['policy']\n\
+        ratio = true\nbound = 'link'\n";
+    std::fs::write(dir.join("x.toml"), experiment).unwrap();
+    run(own, dir, "reproduce --experiments x.toml --out run", 0);
+    let csv = std::fs::read_to_string(dir.join("run/figures/x.csv")).unwrap();
+    let row = csv.lines().find(|row| row.contains("Analytical model, EC 3+2 (cautious)"));
+    // The leader sends four halves of a value, where replication sends four copies.
+    let speedup: f64 = row.expect(&csv).split(',').nth(2).unwrap().parse().unwrap();
+    assert!((speedup - 2.0).abs() < 0.01, "{csv}");
 }
 
 struct Node(Child);

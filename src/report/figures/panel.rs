@@ -1,6 +1,6 @@
 //! A panel of a figure: its series, axes and baseline, and where its numbers come from.
 
-use super::plot::{Plot, Points};
+use super::plot::{Plot, Points, Surface};
 use super::published::Publication;
 use super::row::{Line, Place, Row, Stack};
 use crate::names::{Quantity, Setting, legend_name, metric_name, refers_to};
@@ -235,6 +235,14 @@ impl Panel {
     /// The name of its baseline; empty without one.
     pub fn baseline_name(&self) -> &str {
         self.baseline.as_ref().map_or("", |baseline| &baseline.name)
+    }
+
+    /// The baseline of its surface as files for programs name it.
+    pub fn english_baseline(&self) -> Option<String> {
+        if let Plot::Surface(Surface { baseline: Some(index), .. }) = self.plot {
+            return Some(self.series[index].english_legend());
+        }
+        Some(self.baseline.as_ref()?.english_name.clone())
     }
 
     pub fn baseline_sizes(&self) -> &[BaselineSize] {

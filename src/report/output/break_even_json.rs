@@ -34,8 +34,8 @@ fn comparison(panel: BreakEvenPanel<'_>) -> Value {
     let model = plot.model.as_ref();
     let slices: Vec<Value> = break_even::measured_slices(plot).iter().map(slice).collect();
     json!({
-        "series": panel.subject.legend,
-        "baseline": panel.baseline,
+        "series": panel.subject.english_legend(),
+        "baseline": panel.panel.english_baseline(),
         "source": panel.subject.source.key(),
         "points": plot.points.len(),
         "decided_points": plot.decided_count(),

@@ -8,6 +8,7 @@ mod chapter;
 mod chromium;
 mod figures;
 mod hlog;
+mod language;
 mod latex;
 mod lookup;
 mod synthetic;

@@ -183,3 +183,7 @@ speed-large-figure = Synced write throughput, 64 KiB values
 speed-unsynced-figure = Unsynced write throughput, 1 KiB values
 speed-unsynced-large-figure = Unsynced write throughput, 64 KiB values
 speed-peak-figure = Peak synced write throughput, 1 KiB values
+
+## A sweep
+
+question-of-sweep = How do the configurations compare?

@@ -277,8 +277,11 @@ parameter-distribution = key distribution
 value-distribution = { $raw ->
     [zipfian] Zipfian
     [zipfian-true] exact Zipfian
-    [uniform] uniform
-   *[other] { $value }
+    [latest] latest
+    [hotspot] hotspot
+    [sequential] sequential
+    [exponential] exponential
+   *[uniform] uniform
 }
 phrase-distribution = { $value } keys
 parameter-workload = workload

@@ -49,7 +49,7 @@ pub(super) fn text(asked: &Experiment, combinations: Vec<Values>, disks: DiskFai
     format!(
         "# To make this sweep an experiment of your own, change a copy of this file and run:\n\
          #   distkv reproduce --experiments FILE --out DIR\n\
-         id = \"sweep\"\nquestion = \"How do the configurations compare?\"\n\
+         id = \"sweep\"\nquestion = \"@question-of-sweep\"\n\
          {head}cases = [\n{cases}]\n\n[axes]\n{axes}\n[fixed]\n{fixed}\n\
          [disks]\nfailure_rate = {failure_rate}\nreplacement_days = {replacement_days}\n"
     )

@@ -49,7 +49,7 @@ pub fn find_problems(experiments: &[Experiment], table: &PointTable<'_>) -> Vec<
 pub fn messages<'a>(problems: impl IntoIterator<Item = &'a FigureProblem>) -> Vec<String> {
     let mut grouped: Vec<(String, Vec<&str>)> = Vec::new();
     for FigureProblem { figure: id, problem, .. } in problems {
-        let text = problem.to_string();
+        let text = in_english(|| problem.to_string());
         match grouped.iter_mut().find(|(known, _)| *known == text) {
             Some((_, ids)) => ids.push(id),
             None => grouped.push((text, vec![id])),

@@ -157,16 +157,10 @@ fn fields(panel: &Panel, row: &Row) -> Vec<Field> {
             fields.extend([Field::Number(row.y.value()), Field::Number(row.x), source]);
         }
         Plot::Surface(surface) => {
-            let baseline = match surface.baseline {
-                Some(index) => Some(panel.series[index].english_legend()),
-                None => panel.baseline.as_ref().map(|baseline| baseline.english_name.clone()),
-            };
+            let baseline = panel.english_baseline().unwrap_or_default();
             let is_simulated = surface.xs[row.position].is_simulated;
             let x = panel.x_value(row);
-            fields = vec![
-                Field::Text(series.english_legend()),
-                Field::Text(baseline.unwrap_or_default()),
-            ];
+            fields = vec![Field::Text(series.english_legend()), Field::Text(baseline)];
             fields.push(Field::Named(x.value.clone(), legend_name(&x.text, is_simulated)));
             fields.push(axis_field(panel.surface_y_axis(), row.y_position()));
             fields.extend(estimate);
