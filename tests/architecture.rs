@@ -28,6 +28,8 @@ const BENCH: Layers = &[
     &["engine"],
 ];
 const EXPERIMENT: Layers = &[
+    // The macro of `language`, which Rust exports at the root of the crate.
+    &["text"],
     &["language"],
     &["model"],
     &["results", "machine"],

@@ -209,7 +209,7 @@ fn the_paper_is_whole() {
     let main = std::fs::read_to_string(write_paper(run.path(), &drawn)).unwrap();
     for data in &drawn {
         let id = &data.id;
-        assert!(main.contains(&format!("{{{id}}}\n\\caption[")), "{id}");
+        assert!(main.contains(&format!("\\distkvgraphic{{{id}}}\n")), "{id}");
         let paper = std::fs::read(run.path().join(format!("paper/{id}.pdf"))).unwrap();
         let figure = std::fs::read(run.path().join(format!("figures/{id}.pdf"))).unwrap();
         assert!(paper.starts_with(b"%PDF-"));
