@@ -61,7 +61,9 @@ fn a_study_is_drawn_again_with_its_own_setting_and_its_present_text_and_sections
     let run = "reproduce --experiments s --set repeats=1 --out r";
     let said = distkv(dir, &format!("{run} --code 4+3"), 0);
     assert!(said.contains("EC 4+3") && said.contains("seven-way replication"), "{said}");
-    assert!(!chapter("r").contains("changed to"));
+    assert!(!chapter("r").contains("changed to") && chapter("r").contains("Results are simulated"));
+    let summary = fs::read_to_string(dir.join("r/summary.md")).unwrap();
+    assert!(summary.split("\n## ").next().unwrap().contains("Results are simulated"), "{summary}");
     let said = distkv(dir, &format!("{run} --only storage"), 1);
     assert!(said.contains("chapter-latency from a run with another setting"), "{said}");
     write("study.toml", "sections = ['storage']\nsetting.code = '2+1'");

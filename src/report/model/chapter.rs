@@ -99,6 +99,8 @@ impl<'a> Summary<'a> {
         let mut sentences = vec![introduction::summary(&Scope::new(first.valid_trials()))];
         let answers = chosen.iter().filter_map(|results| results.answer.sentences.first());
         sentences.extend(answers.cloned());
+        sentences.extend(chosen.iter().filter_map(|results| results.answer.provenance.clone()));
+        sentences.dedup();
         Some(Self { sentences, first })
     }
 }

@@ -55,6 +55,8 @@ pub struct AnswerText {
     pub terminal_table: Option<GroupedTable>,
     /// What a reader of the table must know. In a terminal, each note starts a line.
     pub notes: Vec<String>,
+    /// The note that its trials are simulated or single, which goes with any excerpt of it.
+    pub provenance: Option<String>,
     printed: Vec<String>,
 }
 
@@ -119,7 +121,8 @@ pub fn answer(evidence: Evidence<'_>) -> AnswerText {
     notes.extend(experiment.remark.clone());
     // The answer itself covers the main figure.
     notes.extend(figures[1..].iter().flat_map(|analysis| break_even::locations(analysis.figure)));
-    AnswerText { sentences, has_caveat, results, table, terminal_table, notes, printed }
+    let provenance = reliability::provenance(main).map(|limit| limit.fact);
+    AnswerText { sentences, has_caveat, results, table, terminal_table, notes, provenance, printed }
 }
 
 /// The answer that is written for the question of the experiment; None if it has none, or if the run

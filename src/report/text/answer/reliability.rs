@@ -37,7 +37,7 @@ pub fn implausibility(figure: &Figure) -> Option<String> {
     Some(text!("limit-beyond-bound", count = *figure.origin().notes.get(&Note::BEYOND_BOUND)?))
 }
 
-fn provenance(figure: &Figure) -> Option<Limit> {
+pub fn provenance(figure: &Figure) -> Option<Limit> {
     let is_simulated = figure.series().iter().all(|series| series.is_simulated());
     // One trial of a distribution still has many samples.
     let has_single_trials = figure.origin().trials_max == 1
