@@ -46,6 +46,10 @@ fn a_dry_run_names_a_figure_that_a_simulation_cannot_draw() {
     let dir = tempfile::tempdir().unwrap();
     let said = distkv(dir.path(), "reproduce --only stages,storage --set target=sim --dry-run", 0);
     assert!(said.contains("figure chapter-stages: not drawn"), "{said}");
+    let study = "sections = ['stages', 'storage']\nsetting.target = 'sim'";
+    fs::write(dir.path().join("study.toml"), study).unwrap();
+    let said = distkv(dir.path(), "reproduce --experiments study.toml --dry-run", 0);
+    assert!(said.contains("figure chapter-stages: not drawn"), "{said}");
 }
 
 #[test]
@@ -63,7 +67,8 @@ fn a_study_is_drawn_again_with_its_own_setting_and_its_present_text_and_sections
     assert!(said.contains("EC 4+3") && said.contains("seven-way replication"), "{said}");
     assert!(!chapter("r").contains("changed to") && chapter("r").contains("Results are simulated"));
     let summary = fs::read_to_string(dir.join("r/summary.md")).unwrap();
-    assert!(summary.split("\n## ").next().unwrap().contains("Results are simulated"), "{summary}");
+    let opening = summary.split("\n## ").next().unwrap();
+    assert!(opening.contains("Results are simulated") && !opening.contains("4+2"), "{opening}");
     let said = distkv(dir, &format!("{run} --only storage"), 1);
     assert!(said.contains("chapter-latency from a run with another setting"), "{said}");
     write("study.toml", "sections = ['storage']\nsetting.code = '2+1'");
@@ -71,6 +76,8 @@ fn a_study_is_drawn_again_with_its_own_setting_and_its_present_text_and_sections
     let said = distkv(dir, "plot --results r --paper", 0);
     assert!(said.contains("EC 4+3 braucht 1,8"), "{said}");
     assert!(!chapter("r").contains("chapter-latency"));
+    let page = fs::read_to_string(dir.join("r/report.html")).unwrap();
+    assert!(page.contains("--experiments r/definitions/s ") && !page.contains("--experiments s "));
     fs::remove_dir_all(&study).unwrap();
     fs::rename(dir.join("r"), dir.join("moved")).unwrap();
     distkv(dir, "plot --results moved --paper", 0);

@@ -20,12 +20,14 @@ pub enum CatalogueError {
     Invalid { file: String, line: usize, reason: String },
 }
 
-/// What a text names in braces.
+/// What a text names.
 #[derive(Clone, Copy)]
 enum Reference<'a> {
     Placeholder(&'a str),
     /// A term of the user's, such as `-thesis`.
     Term(&'a str),
+    /// A word after a `$` outside of braces.
+    Unbraced(&'a str),
     /// A message or a function. The former is usually a placeholder that lacks its `$`.
     Other(&'a str),
 }
@@ -99,6 +101,10 @@ impl<'a> Source<'a> {
             let (name, written) = match reference {
                 Reference::Placeholder(name) if allowed.contains(name) => continue,
                 Reference::Term(name) if terms.contains(name) => continue,
+                Reference::Unbraced(name) if allowed.contains(name) => {
+                    return Err(self.error(name, format!("write '${name}' in braces")));
+                }
+                Reference::Unbraced(_) => continue,
                 Reference::Placeholder(name) => (name, format!("${name}")),
                 Reference::Term(name) => (name, format!("-{name}")),
                 Reference::Other(name) => (name, name.to_owned()),
@@ -148,7 +154,7 @@ fn english_placeholders() -> BTreeMap<&'static str, BTreeSet<&'static str>> {
     all
 }
 
-/// The words of a comment that follow a `$`.
+/// The words that follow a `$`.
 fn named_in<'a>(lines: &[&'a str]) -> Vec<&'a str> {
     let ends_name = |character: char| !character.is_ascii_alphanumeric() && character != '_';
     let marked = lines.iter().flat_map(|line| line.split('$').skip(1));
@@ -158,8 +164,13 @@ fn named_in<'a>(lines: &[&'a str]) -> Vec<&'a str> {
 fn references<'a>(pattern: &Pattern<&'a str>) -> Vec<Reference<'a>> {
     let mut found = Vec::new();
     for element in &pattern.elements {
-        if let PatternElement::Placeable { expression } = element {
-            found.extend(references_of_expression(expression));
+        match element {
+            PatternElement::Placeable { expression } => {
+                found.extend(references_of_expression(expression));
+            }
+            PatternElement::TextElement { value } => {
+                found.extend(named_in(&[value]).into_iter().map(Reference::Unbraced));
+            }
         }
     }
     found

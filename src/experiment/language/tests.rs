@@ -41,6 +41,7 @@ fn an_error_names_its_line() {
             "line 3: '$cuont' is no placeholder of this entry, which has $count",
         ),
         ("trial-count = {count}", "line 1: 'count' is no placeholder"),
+        ("trial-count = US$ $count", "line 1: write '$count' in braces"),
         ("trial-count = { -word }", "line 1: '-word' is no placeholder"),
         ("decimal-mark = ,\r\ntrial-count = { $count\r\n", "line 2: "),
         ("decimal-mark = ,\n\ndecimal-mark = .", "line 3: 'decimal-mark' is defined twice"),

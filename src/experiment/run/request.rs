@@ -106,9 +106,13 @@ impl Request {
     /// The results directory. Its default name has all that must not be mixed in one directory.
     pub(super) fn directory(&self, study: &Study, overrides: &Overrides) -> PathBuf {
         let mut parts = vec![self.profile.clone()];
-        let own_study = study.has_sections().then(|| folder_of(&self.experiments).canonicalize());
-        let paths = own_study.and_then(Result::ok).into_iter().chain(self.hosts.clone());
-        parts.extend(paths.filter_map(|path| Some(path.file_stem()?.display().to_string())));
+        if study.has_sections()
+            && let Ok(folder) = folder_of(&self.experiments).canonicalize()
+        {
+            parts.extend(folder.file_name().map(|name| name.display().to_string()));
+        }
+        let hosts = self.hosts.as_deref().and_then(Path::file_stem);
+        parts.extend(hosts.map(|name| name.display().to_string()));
         let setting = self.setting.iter();
         let setting =
             setting.map(|(name, text)| format!("{}={text}", name.trim_start_matches('-')));

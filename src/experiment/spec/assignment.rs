@@ -3,7 +3,7 @@
 //!
 //! With a unit, the suffix of the parameter's name may be omitted: `loss=1%` is `loss_percent=1`.
 
-use super::load::{LOAD_SHARE, OPERATIONS_MIN};
+use super::load::{LOAD_SHARE, OPERATIONS_MIN, is_automatic};
 use super::points::{CACHE_SHARE, DATA_BYTES, RECORDS_MAX, keys_of_files};
 use super::{SpecError, unknown_key};
 use crate::model::parameters::{Parameter, Parameters};
@@ -162,6 +162,9 @@ pub(super) fn check_type(key: &str, value: &toml::Value) -> Result<(), TypeError
         let count = value.as_integer().and_then(|count| u32::try_from(count).ok());
         let is_count = count.is_some_and(|count| count > 0);
         return if is_count { Ok(()) } else { Err(TypeError::Repeats) };
+    }
+    if is_automatic(key, value) {
+        return Ok(());
     }
     if [CACHE_SHARE, LOAD_SHARE].contains(&key) {
         let is_share = serde_json::json!(value).as_f64().is_some_and(|share| share > 0.0);

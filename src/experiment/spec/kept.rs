@@ -6,7 +6,7 @@
 //! copies are used.
 
 use super::folder::{CALIBRATION_FILE, DEFAULT_EXPERIMENTS_DIR, folder_of, is_toml};
-use super::study::{RECORD, Study};
+use super::study::{OPTIONS, RECORD, Study};
 use super::traces::kept_name;
 use super::{BUILT_IN, BUILT_IN_CLAIMS, BUILT_IN_PRICES, Experiment, SpecError, supplement};
 use crate::language;
@@ -44,12 +44,24 @@ pub fn in_place_of(out: &Path, given: &Path) -> Option<PathBuf> {
         // The only copy that older versions made is the file of a sweep.
         Err(_) => beside == Path::new(super::sweep::FILE),
     };
-    let is_default = given == Path::new(DEFAULT_EXPERIMENTS_DIR);
-    // The sections of the versions without studies had other points than the present ones.
-    let is_older = has_copies(&out.join(&copies)) && !out.join(&copies).join(RECORD).is_file();
-    let has_original = if is_default { !is_older } else { given.exists() };
+    let has_original = given == Path::new(DEFAULT_EXPERIMENTS_DIR) || given.exists();
     let copy = if out.join(&beside).is_file() { beside } else { copies };
     ((is_moved || !has_original) && out.join(&copy).exists()).then_some(copy)
+}
+
+/// The path within the folder `out` from which to repeat its run of the experiments at `given` with
+/// these `options`; None if `given` still serves. It does not if its study was edited since.
+pub fn to_repeat(out: &Path, given: &Path, options: &[(String, String)]) -> Option<PathBuf> {
+    let copies = copies_of(given);
+    let mut setting = options.to_vec();
+    setting.retain(|(name, _)| OPTIONS.contains(&name.as_str()));
+    let present = Study::at(given).and_then(|study| study.with_options(&setting));
+    let is_edited = Study::recorded_in(&out.join(&copies)).ok().flatten().is_some_and(|recorded| {
+        let mut sections = recorded.sections.iter().flatten();
+        !present
+            .is_ok_and(|now| now.has_setting_of(&recorded) && sections.all(|one| now.lists(one)))
+    });
+    in_place_of(out, given).or_else(|| is_edited.then_some(copies))
 }
 
 /// True if a run has put its copies into `folder`.
@@ -167,7 +179,7 @@ fn write_record(to: &Path, study: &Study) -> Result<(), ResultError> {
 }
 
 /// All experiments in a `folder` of copies; none if one of them cannot be read.
-fn copies_in(folder: &Path) -> Vec<Experiment> {
+pub fn copies_in(folder: &Path) -> Vec<Experiment> {
     let mut copies = Experiment::all_for(folder, &Study::default(), &[]).unwrap_or_default();
     copies.retain(|copy| Path::new(&copy.file).starts_with(folder));
     copies

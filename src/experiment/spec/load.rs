@@ -51,13 +51,14 @@ impl Experiment {
     /// Replaces the keys and values of this module in `tables` by parameters of trials.
     pub(super) fn with_loads(&self, tables: Vec<Values>) -> Vec<Values> {
         let mut groups: BTreeMap<String, Group> = BTreeMap::new();
-        for table in tables.iter().filter(|table| is_open(table)) {
+        for table in tables.iter().chain(&self.unselected).filter(|table| has_derived_values(table))
+        {
             let pace = self.point(unfitted(table)).ok().and_then(|point| Pace::new(&point));
             groups.entry(group_key(table)).or_insert(Group(Vec::new())).0.extend(pace);
         }
         let mut fitted = Vec::new();
         for table in tables {
-            if is_open(&table) {
+            if has_derived_values(&table) {
                 fitted.extend(groups[&group_key(&table)].fit(&table));
             } else {
                 fitted.push(table);
@@ -144,18 +145,19 @@ pub(super) fn unfitted(table: &Values) -> Values {
     plain
 }
 
-fn is_open(table: &Values) -> bool {
+fn has_derived_values(table: &Values) -> bool {
     table.iter().any(|(key, value)| is_derived(key, value))
 }
 
 /// An invalid share or count is left in its table, where it is reported.
 fn is_derived(key: &str, value: &Value) -> bool {
-    match key {
-        "clients" => matches!(value.as_str(), Some(AUTO | DOUBLING)),
-        "warmup_ms" => value.as_str() == Some(AUTO),
-        LOAD_SHARE | OPERATIONS_MIN => check_type(key, value).is_ok(),
-        _ => false,
-    }
+    is_automatic(key, value)
+        || [LOAD_SHARE, OPERATIONS_MIN].contains(&key) && check_type(key, value).is_ok()
+}
+
+/// True if `value` is a word that leaves the parameter `key` to the model.
+pub(super) fn is_automatic(key: &str, value: &Value) -> bool {
+    matches!((key, value.as_str()), ("clients", Some(AUTO | DOUBLING)) | ("warmup_ms", Some(AUTO)))
 }
 
 fn is_word(table: &Values, key: &str, word: &str) -> bool {

@@ -41,12 +41,10 @@ pub mod wording;
 use crate::model::parameters::PARAMETERS;
 use crate::model::spelling::suggestion;
 use crate::model::trial::{Parameters, Trial};
-use crate::text;
 pub use assignment::sets_repeats;
 use assignment::{Assignment, REPEATS};
 pub use disks::DiskFailures;
 use distkv_core::rng::Rng;
-use distkv_store::system::quoting::one_line;
 use figure::FigureSpec;
 use serde::Deserialize;
 use std::collections::{BTreeMap, BTreeSet};
@@ -106,6 +104,9 @@ pub struct Experiment {
     /// These parameters; empty unless it follows the setting.
     #[serde(skip)]
     pub setting: Values,
+    /// The points that `--set` has selected from. They still decide the loads of the selected ones.
+    #[serde(skip)]
+    pub unselected: Vec<Values>,
     /// The policy under evaluation, if it is a section.
     #[serde(skip)]
     pub system: Option<String>,
@@ -318,7 +319,10 @@ impl Experiment {
             let has = config.by_name().remove(&key).unwrap_or_default();
             has == set || (has.is_number() && has.as_f64() == set.as_f64())
         };
-        let is_plain = !set.is_array() && !set.is_object() && parameter_names().contains(&key);
+        let is_plain = !set.is_array()
+            && !set.is_object()
+            && parameter_names().contains(&key)
+            && !load::is_automatic(&key, &values[0]);
         Ok(!is_plain || self.points()?.iter().any(is_set))
     }
 
@@ -337,7 +341,7 @@ impl Experiment {
             Ok(points.iter().map(Parameters::point_key).collect())
         };
         let before = point_keys(self)?;
-        let mut narrowed = self.clone();
+        let mut narrowed = Self { unselected: self.completed_tables()?, ..self.clone() };
         for text in assignments {
             let assignment = Assignment::parse(text)?;
             narrowed.select_cases(&assignment);
@@ -363,8 +367,8 @@ impl Experiment {
 
     /// Adapts the figures to `assignments`.
     ///
-    /// A figure that selects one value of a parameter now selects the assigned value, a list of
-    /// values becomes panels or series, and the titles mention the assignments. Figures that become
+    /// A figure that selects one value of a parameter now selects the assigned value, unless its
+    /// panels differ in that parameter. A list of values becomes panels or series. Figures that become
     /// duplicates are removed.
     pub(crate) fn follow(&mut self, assignments: &[String]) {
         let set = assignments.iter().filter_map(|text| Assignment::parse(text).ok());
@@ -374,10 +378,9 @@ impl Experiment {
             for Assignment { key, values, .. } in &set {
                 if values.len() > 1 {
                     figure.tell_apart(key);
-                } else if !figure.panels.iter().any(|panel| panel.except.contains_key(key))
+                } else if !figure.panels.iter().any(|panel| panel.selects_by(key))
                     && let Some(pinned) = figure.only.get_mut(key)
                 {
-                    // Otherwise the other panel shows these trials.
                     pinned.clone_from(&values[0]);
                 }
             }
@@ -385,21 +388,9 @@ impl Experiment {
                 kept.push(figure);
             }
         }
-        if !self.has_general_text() {
-            let both =
-                |others: String, last: String| text!("list-last", others = others, last = last);
-            let changes =
-                one_line(&set.iter().map(Assignment::phrase).reduce(both).unwrap_or_default());
-            for figure in &mut kept {
-                figure.title = text!("title-changed", title = &figure.title, changes = &changes);
-            }
-        }
-        if self.is_beside_thesis {
-            // The remark describes the setup of the thesis.
-            self.remark = None;
-        }
         self.figures = kept;
         self.overridden = assignments.to_vec();
+        self.reword_for(&set);
     }
 
     /// Returns all trials, in blocks. Each block is one repetition of every point, in its own

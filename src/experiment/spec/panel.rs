@@ -36,6 +36,11 @@ pub struct Panel {
 }
 
 impl Panel {
+    /// True if it has its own selection by the parameter `key`.
+    pub(super) fn selects_by(&self, key: &str) -> bool {
+        self.only.contains_key(key) || self.except.contains_key(key)
+    }
+
     /// Every parameter that it names.
     pub(super) fn parameters(&self) -> impl Iterator<Item = &String> {
         self.only.keys().chain(self.except.keys()).chain(&self.x)

@@ -64,6 +64,11 @@ impl Experiment {
 
     /// The parameters of each point, as they are written or follow from the study.
     pub(super) fn combinations(&self) -> Result<Vec<Values>, SpecError> {
+        Ok(self.with_loads(self.completed_tables()?))
+    }
+
+    /// The same without the loads that follow from the cost model.
+    pub(super) fn completed_tables(&self) -> Result<Vec<Values>, SpecError> {
         self.check_size()?;
         let mut tables = self.tables();
         for (key, values) in &self.axes {
@@ -72,8 +77,7 @@ impl Experiment {
                 .flat_map(|table| values.iter().map(|value| with(table, key, value.clone())));
             tables = extended.collect();
         }
-        let tables = tables.into_iter().filter_map(|table| self.with_setting(table));
-        Ok(self.with_loads(tables.collect()))
+        Ok(tables.into_iter().filter_map(|table| self.with_setting(table)).collect())
     }
 
     /// The distinct points. One that cannot be run is an error.

@@ -19,6 +19,10 @@ impl Experiment {
         if self.follows_setting == Some(true) {
             self.setting = study.setting.clone();
         }
+        if self.is_general_section() && !replicates(&study.baselines[0]) {
+            // An erasure-coded baseline is compared under the same code.
+            self.fixed.remove("baseline_by");
+        }
         if self.is_section {
             self.system = Some(study.system().to_owned());
         }
@@ -126,7 +130,9 @@ impl Variables<'_> {
         if let Some((name, divisor)) = name.split_once('/') {
             let [value] = <[Value; 1]>::try_from(self.get(name)?).ok()?;
             let number = serde_json::json!(value).as_f64()? / divisor.parse::<f64>().ok()?;
-            return Some(vec![shortest(number)]);
+            let default = Parameters::default_fields().get(parameter_name(name));
+            let is_whole = default.is_some_and(serde_json::Value::is_u64);
+            return Some(vec![shortest(if is_whole { number.round() } else { number })]);
         }
         Some(match name {
             "system" => vec![self.0.system().into()],
@@ -187,7 +193,11 @@ impl Variables<'_> {
     fn blocks(self, block: &Wording) -> Vec<Wording> {
         const OTHERS: &str = "$others";
         let is_repeated = block.over.as_ref().is_some_and(|over| over.contains(OTHERS));
-        let others = if is_repeated { self.texts(OTHERS) } else { vec![String::new()] };
+        let mut others = if is_repeated { self.texts(OTHERS) } else { Vec::new() };
+        // Without other baselines, the block selects nothing, but its name still exists.
+        if others.is_empty() && !block.name.as_ref().is_some_and(|name| name.contains(OTHERS)) {
+            others.push(String::new());
+        }
         let mut blocks = Vec::new();
         for other in others {
             let mut block = block.clone();

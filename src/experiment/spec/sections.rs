@@ -20,6 +20,9 @@ pub(super) fn listed_in(
     let mut experiments = Vec::new();
     for (name, order) in listed.iter().zip(0..) {
         match find(folder, name) {
+            Ok(found) if experiments.iter().any(|known: &Experiment| known.file == found.file) => {
+                return Err(problem(folder, format!("sections: '{name}' is listed twice")));
+            }
             Ok(experiment) => experiments.push(as_section(experiment, name, order)),
             // A run has copies only of what it has measured.
             Err(_) if matches!(source, PointSource::Measured(_)) && is_gone(folder, name) => {}

@@ -150,6 +150,11 @@ impl Study {
         self.sections.is_some()
     }
 
+    /// True if it lists the section `name`, which may be a file without its directory.
+    pub(super) fn lists(&self, name: &str) -> bool {
+        self.sections.iter().flatten().any(|listed| Path::new(listed).ends_with(name))
+    }
+
     /// The default point of the system under evaluation.
     pub(super) fn point(&self) -> Result<Parameters, String> {
         let point = Experiment::default().point(self.setting.clone());

@@ -143,6 +143,7 @@ fn a_mistake_in_a_study_is_named() {
         ("sections = ['lod']", "'load'"),
         ("sections = ['gone.toml']", "gone.toml"),
         ("sections = []", "empty"),
+        ("sections = ['load', 'chapter-load']", "listed twice"),
         ("baselines = ['craft']", "a baseline other than itself"),
         ("baselines = ['chian']", "chain"),
         ("[setting]\ncode = '4+3'\nnodes = 5", "4+3"),
@@ -165,9 +166,53 @@ fn an_experiment_that_does_not_run_refuses_nothing() {
     }
 }
 
+/// The built-in `section` in the profile `paper`, with `--set`.
+fn planned(section: &str, set: &str) -> Plan {
+    let (only, set) = (vec![section.to_owned()], vec![set.to_owned()]);
+    let request =
+        Request { only, set, out: Some("no-such-folder".into()), ..Request::new("paper") };
+    Plan::new(request, |_| false, &|_| ()).unwrap()
+}
+
+#[test]
+fn a_system_that_is_selected_keeps_the_load_that_it_has_beside_the_others() {
+    let plan = planned("latency", "policy=craft");
+    assert!(!plan.overrides.is_of("chapter-latency"));
+    let [point] = &plan.experiments[0].points().unwrap()[..] else { panic!("one point") };
+    assert!(points("latency", "").contains(point));
+}
+
+#[test]
+fn a_section_loses_the_text_that_an_override_may_have_made_false() {
+    let followed = |set| {
+        let mut plan = planned("rivals", set);
+        plan.overrides.let_follow(&mut plan.experiments);
+        plan.experiments.remove(0)
+    };
+    let has_captions = |section: &Experiment| {
+        section.figures[0].panels.iter().any(|panel| panel.caption.is_some())
+    };
+    let (kept, changed) = (followed("rate=10mbit"), followed("read_from=leader"));
+    assert!(kept.has_general_text() && has_captions(&kept));
+    assert!(!changed.has_general_text() && !has_captions(&changed));
+    assert!(changed.figures[0].title.starts_with("Trade-off, changed to "));
+}
+
+#[test]
+fn an_erasure_coded_baseline_has_the_code_of_the_system() {
+    let all = points("storage", "--baseline rs-paxos");
+    assert!(all.iter().all(|point| point.baseline_by == crate::BaselineBy::Nodes));
+}
+
 #[test]
 fn each_setting_has_its_own_directory() {
     let request = Request { setting: options(SEVEN), ..Request::new("quick") };
     let plan = Plan::new(request, |_| false, &|_| ()).unwrap();
     assert_eq!(plan.out, Path::new("results/quick-code=4+3-rate=100mbit-value=32KiB"));
+    let dir = tempfile::tempdir().unwrap();
+    let experiments = dir.path().join("loss-0.5");
+    std::fs::create_dir(&experiments).unwrap();
+    study_in(&experiments, "sections = ['storage']").unwrap();
+    let plan = Plan::new(Request { experiments, ..Request::new("quick") }, |_| false, &|_| ());
+    assert_eq!(plan.unwrap().out, Path::new("results/quick-loss-0.5"));
 }

@@ -4,7 +4,7 @@ use crate::names::store_title;
 use crate::trials::{Note, Trial};
 use distkv_core::types::Code;
 use distkv_experiment::stats::median;
-use distkv_experiment::{DISTKV, Shaper, TrialKind};
+use distkv_experiment::{DISTKV, Experiment, Shaper, TrialKind};
 use std::collections::{BTreeMap, BTreeSet};
 
 #[derive(Clone, Debug, Default)]
@@ -19,6 +19,8 @@ pub struct Scope {
     pub other_stores: BTreeSet<String>,
     /// For each policy and code, the ids of the experiments that use it.
     systems: BTreeMap<(String, Code), BTreeSet<String>>,
+    /// The code of the study's default point, which names and examples prefer.
+    setting_code: Option<Code>,
     /// The numbers of nodes of the clusters of DistKV.
     pub cluster_sizes: Option<Span>,
     /// The limits of the bandwidth, in Mbit/s.
@@ -60,7 +62,14 @@ impl Scope {
         scope
     }
 
-    /// The erasure code that most experiments use.
+    /// The same scope for trials of `experiments`, which may have a default point.
+    pub fn in_study_of<'a>(self, mut experiments: impl Iterator<Item = &'a Experiment>) -> Self {
+        let setting_code =
+            experiments.find_map(|one| one.setting.get("code")?.as_str()?.parse().ok());
+        Self { setting_code, ..self }
+    }
+
+    /// The erasure code of the default point, or else the one that most experiments use.
     pub fn usual_code(&self) -> Option<Code> {
         self.most_used(|_, code| code.k() > 1)
     }
@@ -104,7 +113,11 @@ impl Scope {
 
     fn most_used(&self, is_wanted: impl Fn(&str, Code) -> bool) -> Option<Code> {
         let wanted = self.systems.iter().filter(|((policy, code), _)| is_wanted(policy, *code));
-        wanted.max_by_key(|(_, experiments)| experiments.len()).map(|((_, code), _)| *code)
+        let is_of_setting = |code: Code| {
+            self.setting_code.is_some_and(|own| code == own || code.k() == 1 && code.n() == own.n())
+        };
+        let ranked = wanted.map(|((_, code), used)| (is_of_setting(*code), used.len(), *code));
+        ranked.max().map(|(.., code)| code)
     }
 
     fn add_network(&mut self, trial: &Trial) {

@@ -176,6 +176,8 @@ impl Definitions {
             };
             if copy.is_some() {
                 found.experiments.iter_mut().for_each(older_runs::migrate_names);
+            } else if path == default_dir {
+                older_runs::remove_replaced_sections(&mut found.experiments, dir);
             }
             if path == first {
                 definitions.prices = found.prices.clone();

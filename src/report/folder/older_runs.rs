@@ -2,7 +2,9 @@
 //! definitions refer to systems and bounds.
 
 use crate::trials::Trial;
-use distkv_experiment::{DefinedPoints, Experiment, PROFILES, parallel};
+use distkv_experiment::folder::DEFAULT_EXPERIMENTS_DIR;
+use distkv_experiment::{DefinedPoints, Experiment, PROFILES, kept, parallel};
+use std::path::Path;
 
 /// The values of `of` and `over` in the built-in files of those versions, with what they select.
 const SYSTEMS: [(&str, &str); 5] = [
@@ -62,6 +64,15 @@ pub(super) fn add_points(
             defined.insert(id, profile, &keys);
         }
     }
+}
+
+/// Removes the `present` sections that the run in `dir` has measured before there were studies. They
+/// had other points then, so their copies take their place.
+pub(super) fn remove_replaced_sections(present: &mut Vec<Experiment>, dir: &Path) {
+    let copies = kept::copies_in(&dir.join(kept::copies_of(Path::new(DEFAULT_EXPERIMENTS_DIR))));
+    let is_older =
+        |id: &str| copies.iter().any(|copy| copy.id == id && copy.follows_setting.is_none());
+    present.retain(|section| section.follows_setting.is_none() || !is_older(&section.id));
 }
 
 fn can_be_expanded_again(trial: &Trial) -> bool {

@@ -238,6 +238,26 @@ fn an_experiment_whose_original_is_gone_is_read_from_its_copy_with_its_predictio
 }
 
 #[test]
+fn a_section_from_before_studies_is_read_from_its_copy_and_keeps_its_verdicts() {
+    let run = run_of(&["chapter-codes", "chapter-load"]);
+    let copies = run.path().join("definitions/experiments");
+    std::fs::create_dir_all(&copies).unwrap();
+    let copy = |id: &str, more: &str| {
+        let text = format!("id = '{id}'\ntitle = 'Copy'\n{more}");
+        std::fs::write(copies.join(format!("{id}.toml")), text).unwrap();
+    };
+    copy("chapter-codes", "");
+    copy("chapter-load", "follows_setting = true");
+    let row = r#"[{"name": "old", "experiment": "chapter-codes", "verdict": "holds", "ratio": 2}]"#;
+    std::fs::write(run.path().join("claims.json"), row).unwrap();
+    let folder = RunFolder::read(run.path(), None, |_| true, &|_| ()).unwrap();
+    let copied = folder.definitions.experiments.iter().filter(|one| one.title == "Copy");
+    assert!(copied.map(|one| &one.id).eq(["chapter-codes"]));
+    folder.decide().unwrap();
+    assert_eq!(verdicts::read_predictions(run.path()).unwrap()[0].name, "old");
+}
+
+#[test]
 fn an_experiment_that_no_file_defines_gets_default_figures_and_keeps_its_verdicts() {
     let run = run_of(&["E1"]);
     let row = r#"[{"id": "T1", "experiment": "E1", "verdict": "holds", "ratio": 2.5}]"#;

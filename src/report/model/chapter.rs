@@ -64,7 +64,8 @@ impl<'a> Chapter<'a> {
             sections.iter().flat_map(|section| section.results.valid_trials()).collect();
         let scope = Scope::new(trials.iter().copied());
         let own = sections.iter().filter(|section| !section.results.experiment.is_beside_thesis);
-        let usual_scope = Scope::new(own.flat_map(|section| section.results.valid_trials()));
+        let usual_scope = Scope::new(own.flat_map(|section| section.results.valid_trials()))
+            .in_study_of(sections.iter().map(|section| section.results.experiment));
         Self { sections, supplement, scope, usual_scope, environment: Environment::new(trials) }
     }
 
@@ -96,7 +97,8 @@ impl<'a> Summary<'a> {
             chosen.truncate(1);
         }
         let first = *chosen.first()?;
-        let mut sentences = vec![introduction::summary(&Scope::new(first.valid_trials()))];
+        let scope = Scope::new(first.valid_trials()).in_study_of([first.experiment].into_iter());
+        let mut sentences = vec![introduction::summary(&scope)];
         let answers = chosen.iter().filter_map(|results| results.answer.sentences.first());
         sentences.extend(answers.cloned());
         sentences.extend(chosen.iter().filter_map(|results| results.answer.provenance.clone()));

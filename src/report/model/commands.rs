@@ -163,9 +163,10 @@ fn common_options(run: &Run<'_>, chosen: &[Measured<'_>]) -> Vec<Given> {
     if option_value(&options, "--profile").is_none() {
         return derived_options(chosen);
     }
+    let recorded = options.clone();
     for (name, path) in &mut options {
         if name == "--experiments"
-            && let Some(copy) = kept::in_place_of(run.dir, Path::new(path))
+            && let Some(copy) = kept::to_repeat(run.dir, Path::new(path), &recorded)
         {
             *path = Path::new(&run.name()).join(copy).display().to_string();
         }

@@ -3,6 +3,7 @@
 use super::systems::{CLUSTER_SHAPE, is_single_server};
 use crate::trials::{Trial, same};
 use distkv_core::netem::LinkModel;
+use distkv_experiment::language::decimal;
 use distkv_experiment::{Parameter, Parameters, TrialKind, terms, text};
 use serde_json::Value;
 
@@ -111,6 +112,16 @@ pub fn common_setup(trials: &[&Trial]) -> Vec<Setting> {
     keys.into_iter().filter_map(|key| common_setting(key, trials)).collect()
 }
 
+/// The range of the offered loads, if all `trials` have one.
+fn offered_range(trials: &[&Trial]) -> Option<Setting> {
+    let loads = trials.iter().map(|trial| trial.parameters().offered_ops_per_s);
+    let (least, most) = (loads.clone().reduce(f64::min)?, loads.reduce(f64::max)?);
+    let text = text!("setting-offered-range", low = decimal(least), high = decimal(most));
+    (least > 0.0).then(|| Setting { key: OFFERED.to_owned(), value: Value::Null, text })
+}
+
+const OFFERED: &str = "offered_ops_per_s";
+
 /// None if `trials` differ in `key`, or if it says nothing about them.
 fn common_setting(key: &str, trials: &[&Trial]) -> Option<Setting> {
     if key == "links" {
@@ -128,7 +139,8 @@ fn common_setting(key: &str, trials: &[&Trial]) -> Option<Setting> {
     }
     let value = trials[0].values().get(key)?;
     if !trials.iter().all(|trial| trial.values().get(key).is_some_and(|own| same(own, value))) {
-        return None;
+        // Without its load, an open loop would read like a closed one.
+        return if key == OFFERED { offered_range(trials) } else { None };
     }
     let common = |text: fn(&Trial) -> String| {
         let first = text(trials[0]);

@@ -8,11 +8,12 @@ answer-median = median { $what }
 answer-family-craft = erasure coding
 answer-family-replicate = replication
 answer-served-load = highest sustained load
-# The next five name a point, as in "at this point".
+# The next six name a point, as in "at this point".
 answer-this-point = this point
 answer-point-count = { $count } points
 # The part of a timeline before its first event.
 answer-first-phase = the start
+answer-code = code { $code }
 answer-case = the case '{ $case }'
 answer-case-on-axis = { $case } ({ $axis })
 # It follows a sentence that quotes the lowest and the highest ratio.

@@ -321,6 +321,7 @@ phrase-busy-clients = { $raw ->
 parameter-offered-ops-per-s = offered load
 value-offered-ops-per-s = { $value } ops/s
 phrase-offered-ops-per-s = { $value } offered
+setting-offered-range = { $low } to { $high } ops/s offered
 parameter-p99-objective-ms = p99 latency objective
 value-p99-objective-ms = { $value } ms
 phrase-p99-objective-ms = a p99 latency objective of { $value }

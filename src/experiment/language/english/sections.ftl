@@ -6,7 +6,7 @@ break-even-remark =
     This section keeps the setup of Wibisono (2025), whatever the default point is: the code is
     2+3, and all nodes and the client share one link. The coefficients of the model are the fixed
     latency (a), the processing time per byte (b), the number of times that a value crosses the link
-    (c), and the size of the headers (d).
+    (c), and, where it is fitted, the size of the headers (d).
 break-even-figure = Break-even curves of the write latency
 
 thesis-title = Comparison with Wibisono (2025)
@@ -168,7 +168,7 @@ rivals-latency =
     With leader writes, the median write latency of { $of } is { $value }, against { $over_value }
     for { $over }.
 rivals-read-speedup =
-    If the nodes gather its shards, { $of } has { $ratio }x the read throughput of { $over }.
+    With reads at any node, { $of } has { $ratio }x the read throughput of { $over }.
 rivals-direct-read-speedup = With direct reads, this ratio is { $ratio }x.
 
 value-size-limited-ahead =
@@ -191,8 +191,7 @@ value-size-unlimited =
     ({ $highest_at }) the peak write throughput of { $over }.
 
 codes-speedup =
-    With leader writes, { $of } has { $ratio }x the peak write throughput of { $over }, which
-    tolerates as many failures.
+    With leader writes, { $of } has { $ratio }x the peak write throughput of { $over }.
 codes-all-codes =
     Across all codes, this ratio is between { $lowest }x ({ $lowest_at }) and { $highest }x
     ({ $highest_at }).
@@ -215,11 +214,11 @@ cluster-size-any-node-against-other =
     { $lowest_at }, and { $highest }x on { $highest_at }.
 
 packet-loss-speedup-ahead =
-    { $of } stays ahead of { $over } at every loss rate, with { $highest }x its write throughput at
-    { $highest_at } and { $lowest }x at { $lowest_at }.
+    With { $at }, { $of } stays ahead of { $over } at every loss rate, with { $highest }x its write
+    throughput at { $highest_at } and { $lowest }x at { $lowest_at }.
 packet-loss-speedup =
-    { $of } has { $highest }x the write throughput of { $over } at { $highest_at }, and { $lowest }x
-    at { $lowest_at }.
+    With { $at }, { $of } has { $highest }x the write throughput of { $over } at { $highest_at },
+    and { $lowest }x at { $lowest_at }.
 packet-loss-speedup-with-delay =
     With { $at }, { $of } has between { $lowest }x and { $highest }x the write throughput of
     { $over }.
@@ -271,8 +270,7 @@ latency-median-read =
     The median read latency is { $value } with { $of }, and { $over_value } with { $over }.
 
 storage-overhead =
-    { $of } has a storage overhead of { $value }, against { $over_value } for { $over }, which
-    tolerates as many node failures.
+    { $of } has a storage overhead of { $value }, against { $over_value } for { $over }.
 storage-all-codes =
     Across all codes, it needs between { $lowest }x ({ $lowest_at }) and { $highest }x
     ({ $highest_at }) the storage of { $over }.

@@ -65,7 +65,7 @@ pub fn check_plan(planned: &Experiment, file: &Experiment) -> Result<Vec<String>
             Outlook::Partial(problem) => notices.push(format!("figure {id}: {problem}")),
             Outlook::Unselected(_) if is_drawn_by_some_profile(file, id) => {}
             Outlook::Empty(problem) | Outlook::Unrecorded(problem)
-                if is_drawn_by_some_profile(file, id) =>
+                if file.is_general_section() || is_drawn_by_some_profile(file, id) =>
             {
                 notices.push(format!("figure {id}: not drawn in this run: {problem}"));
             }

@@ -5,6 +5,7 @@ use crate::analysis::dataset::{Condition, Dataset, Measure};
 use crate::figures::Plot;
 use crate::format::{Bounded, amount_text, factor_text, listed, number_text};
 use crate::names::{condition_text, event_phrase, given_text, parameter_text};
+use distkv_core::types::Code;
 use distkv_experiment::figure::PERCENTILE;
 use distkv_experiment::language::decimal;
 use distkv_experiment::quantity::Unit;
@@ -148,6 +149,13 @@ fn parameter(dataset: &Dataset<'_>, key: &str, value: &Value) -> String {
             Some(_) | None => text!("answer-case", case = shown),
         },
         _ if key == "value_bytes" || shown != default => shown,
+        // The usual name of a code is that of one policy with it.
+        "code"
+            if let Some(Ok(code)) = value.as_str().map(str::parse::<Code>)
+                && code.k() > 1 =>
+        {
+            text!("answer-code", code = code.to_string())
+        }
         _ => condition_text(key, value),
     }
 }

@@ -26,6 +26,8 @@ pub struct Block<'a> {
     selection: Option<Selection<'a>>,
     /// None if the run lacks its numbers.
     comparison: Option<Comparison>,
+    /// True if only its named numbers count.
+    is_silent: bool,
 }
 
 impl<'a> Blocks<'a> {
@@ -35,10 +37,29 @@ impl<'a> Blocks<'a> {
             return Self::default();
         }
         let resolve = |wording| Block::resolve(wording, evidence);
-        Self {
+        let mut blocks = Self {
             answers: experiment.answers.iter().map(resolve).collect(),
             findings: experiment.findings.iter().map(resolve).collect(),
             caveats: experiment.catches.iter().map(resolve).collect(),
+        };
+        if experiment.is_general_section() {
+            blocks.silence_repetitions();
+        }
+        blocks
+    }
+
+    /// A section has blocks for any setting. In a small one, some of them make the same comparison,
+    /// or would quote the range of a single point.
+    fn silence_repetitions(&mut self) {
+        let mut said = Vec::new();
+        for block in self.answers.iter_mut().chain(&mut self.findings) {
+            let Some(Placeholders { at, comparison, .. }) = block.placeholders() else { continue };
+            let Some(template) = text_for(block.wording, comparison.trend()) else { continue };
+            let names = [comparison.subject.clone(), comparison.reference.clone()];
+            let topic = (names, at.clone(), &block.wording.panel);
+            let has_no_range = template.contains("{lowest_at}") && comparison.outcomes.len() == 1;
+            block.is_silent = has_no_range || said.contains(&topic);
+            said.push(topic);
         }
     }
 
@@ -73,7 +94,7 @@ impl<'a> Blocks<'a> {
     /// The note on the first answer or caveat that names a system which its figure lacks. Sections
     /// have blocks for systems that a study need not have.
     pub fn unknown_system(&self, evidence: Evidence<'_>) -> Option<String> {
-        if evidence.experiment.has_general_text() {
+        if evidence.experiment.is_general_section() {
             return None;
         }
         // A narrow profile may lack the subject of one answer, and then takes another.
@@ -89,7 +110,13 @@ impl<'a> Block<'a> {
         let dataset = figure.and_then(|figure| named_dataset(wording, figure));
         let selection = dataset.map(|dataset| Selection::new(dataset, evidence.points, wording));
         let comparison = selection.as_ref().and_then(Selection::comparison);
-        Self { wording, figure: figure.unwrap_or(evidence.figures[0]), selection, comparison }
+        Self {
+            wording,
+            figure: figure.unwrap_or(evidence.figures[0]),
+            selection,
+            comparison,
+            is_silent: false,
+        }
     }
 
     /// None if the run lacks its numbers.
@@ -100,6 +127,9 @@ impl<'a> Block<'a> {
 
     /// None if it has no sentence for what the run shows.
     fn sentence(&self) -> Option<String> {
+        if self.is_silent {
+            return None;
+        }
         let Some(placeholders) = self.placeholders() else {
             return self.wording.unmeasured.clone();
         };
