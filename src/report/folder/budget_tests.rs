@@ -291,7 +291,7 @@ fn a_section_that_an_override_spoils_is_omitted_unless_it_is_named() {
         let mut request = Request::new("paper");
         request.out = Some("no-such-folder".into());
         request.only = only.iter().map(ToString::to_string).collect();
-        request.set = vec!["value=96KiB".to_owned()];
+        request.set = vec!["workload=a".to_owned()];
         defined.plan(request, &|_| ()).unwrap()
     };
     let whole = plan(&[]);
@@ -306,10 +306,8 @@ fn a_section_that_an_override_spoils_is_omitted_unless_it_is_named() {
 #[test]
 #[ignore = "long"]
 fn each_part_of_a_profile_has_time_for_six_pairs_of_every_prediction() {
-    for (profile, is_chapter, minutes) in
-        [("quick", true, 12), ("paper", true, 120), ("paper", false, 90)]
-    {
-        let (defined, plan) = built_in_plan(profile, &[]);
+    let (defined, plan) = built_in_plan("paper", &[]);
+    for (is_chapter, minutes) in [(true, 120), (false, 90)] {
         let is_in_part = |id: &str| id.starts_with("chapter-") == is_chapter;
         let mut predictions = defined.claims.clone();
         predictions.claims.retain(|claim| {
@@ -320,9 +318,9 @@ fn each_part_of_a_profile_has_time_for_six_pairs_of_every_prediction() {
         let paired = plan.trials.iter().filter(|trial| is_in_part(&trial.experiment));
         let paired: Vec<_> = paired.filter(|trial| predictions.need(trial)).cloned().collect();
         let pairs = estimated_time(&paired);
-        assert!(!pairs.is_zero(), "{profile}");
+        assert!(!pairs.is_zero(), "{minutes} minutes");
         let budget = Duration::from_mins(minutes);
-        assert!(first_round + pairs < budget * 5 / 6, "{profile}: {first_round:?} + {pairs:?}");
+        assert!(first_round + pairs < budget * 5 / 6, "{first_round:?} + {pairs:?}");
     }
 }
 

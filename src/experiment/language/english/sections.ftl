@@ -214,11 +214,11 @@ cluster-size-any-node-against-other =
     { $lowest_at }, and { $highest }x on { $highest_at }.
 
 packet-loss-speedup-ahead =
-    With { $at }, { $of } stays ahead of { $over } at every loss rate, with { $highest }x its write
-    throughput at { $highest_at } and { $lowest }x at { $lowest_at }.
+    { $of } stays ahead of { $over } at every loss rate, with { $highest }x its write throughput at
+    { $highest_at } and { $lowest }x at { $lowest_at }.
 packet-loss-speedup =
-    With { $at }, { $of } has { $highest }x the write throughput of { $over } at { $highest_at },
-    and { $lowest }x at { $lowest_at }.
+    { $of } has { $highest }x the write throughput of { $over } at { $highest_at }, and { $lowest }x
+    at { $lowest_at }.
 packet-loss-speedup-with-delay =
     With { $at }, { $of } has between { $lowest }x and { $highest }x the write throughput of
     { $over }.

@@ -102,7 +102,9 @@ pub fn answer(evidence: Evidence<'_>) -> AnswerText {
     let Draft { mut sentences, caveat, advice, table, terminal_table, mut notes, printed_notes } =
         written.unwrap_or_else(|| sweep::answer(evidence));
     sentences.extend(blocks.findings());
-    if let Some((configurations, _)) = configurations {
+    if let Some((configurations, _)) = configurations
+        && experiment.is_sweep()
+    {
         sentences.extend(faults::sentences(configurations));
     }
     sentences.extend(caveat.clone());
