@@ -547,7 +547,7 @@ mod tests {
     #[ignore = "long"]
     fn what_a_profile_leaves_out_runs_only_by_its_name() {
         let repeats = Vec::from_iter(chosen("paper", &[], &[]).iter().map(|one| one.1));
-        assert_eq!(repeats, [[3; 34].as_slice(), &[1]].concat());
+        assert_eq!(repeats, [[3; 35].as_slice(), &[1]].concat());
         let usual = chosen("quick", &[], &[]);
         let thrice: Vec<_> = usual.into_iter().map(|(id, _)| (id, 3)).collect();
         assert_eq!(chosen("quick", &[], &["repeats=3"]), thrice);
@@ -559,17 +559,19 @@ mod tests {
     }
 
     #[test]
-    #[ignore = "long"]
     fn a_profile_asks_its_own_claims_unless_the_experiment_is_named() {
+        let dir = tempfile::tempdir().unwrap();
+        let text = "id = 'chapter-x'\nfigures = []\nprofile.quick.claims = ['gain']";
+        std::fs::write(dir.path().join("chapter-x.toml"), text).unwrap();
         let asked = |profile: &str, only: &[&str]| {
             let (only, out) = (only.iter().map(ToString::to_string).collect(), Some("none".into()));
-            let plan =
-                Plan::new(Request { only, out, ..Request::new(profile) }, |_| false, &|_| ());
-            plan.unwrap().efforts.0["chapter-rivals"].claims.clone()
+            let experiments = dir.path().to_owned();
+            let request = Request { experiments, only, out, ..Request::new(profile) };
+            Plan::new(request, |_| false, &|_| ()).unwrap().efforts.0["chapter-x"].claims.clone()
         };
-        assert_eq!(asked("quick", &[]), Some(vec!["any-node-speedup".to_owned()]));
+        assert_eq!(asked("quick", &[]), Some(vec!["gain".to_owned()]));
         assert_eq!(asked("quick", &["chapter"]), asked("quick", &[]));
-        assert_eq!([asked("quick", &["chapter-rivals"]), asked("paper", &[])], [None, None]);
+        assert_eq!([asked("quick", &["chapter-x"]), asked("paper", &[])], [None, None]);
     }
 
     #[test]

@@ -29,7 +29,8 @@ fn values(name: &str, points: &[&Point<'_>]) -> Option<String> {
         let text = match name {
             "bandwidth" => bandwidth_text(point.first_trial()),
             "value_bytes" => value_size_text(point.first_trial()),
-            "tolerated" => point.parameters().tolerated()?.to_string(),
+            // This program may lack the policy of the trials.
+            "tolerated" => point.parameters().tolerated().map_or("?".into(), |f| f.to_string()),
             _ => parameter_text(name, point.first_trial().figure_values().get(name)?),
         };
         if !texts.contains(&text) {

@@ -151,6 +151,19 @@ fn notes_on_x_follow_from_the_trials_of_each_category() {
     assert_eq!(figure.first_panel().x_tick(2), "4+3\n7 nodes\nf = 3, 20 ms");
 }
 
+#[test]
+fn the_tolerance_of_a_policy_that_this_program_lacks_is_shown_as_unknown() {
+    let block = "kind = 'bars'\nx = 'policy'\ny = 'throughput'\nx_notes = ['f = {tolerated}']";
+    let mut run = Run::new(POLICIES, block);
+    for trial in &mut run.trials {
+        let mut result = trial.result().clone();
+        result.trial.config.policy = result.trial.config.policy.replace("craft", "absent");
+        *trial = Trial::new(result);
+    }
+    let notes = run.figure().first_panel().x_notes.concat();
+    assert_eq!(notes, ["f = 2", "f = ?"]);
+}
+
 const ROUTES: &str = "cases = [{ policy = 'replicate' }, {}, { write_to = 'any' }]";
 const BY_ROUTE: &str = "x = 'nodes'\ny = 'throughput'\nseries = ['policy', 'write_to']";
 
