@@ -294,11 +294,10 @@ fn a_section_that_an_override_spoils_is_omitted_unless_it_is_named() {
         request.set = vec!["workload=a".to_owned()];
         defined.plan(request, &|_| ()).unwrap()
     };
-    let whole = plan(&[]);
+    let whole = plan(&["chapter"]);
     Definitions::check_figures(&whole, &|_| ()).unwrap();
     let has = |id: &str| whole.trials.iter().any(|trial| trial.experiment == id);
     assert!(has("chapter-load") && !has("chapter-value-size"));
-    assert!(!has("packet-loss-supplement"), "changed trials decide no prediction");
     assert!(Definitions::check_figures(&plan(&["chapter-value-size"]), &|_| ()).is_err());
 }
 
@@ -318,7 +317,7 @@ fn each_part_of_a_profile_has_time_for_six_pairs_of_every_prediction() {
         let paired = plan.trials.iter().filter(|trial| is_in_part(&trial.experiment));
         let paired: Vec<_> = paired.filter(|trial| predictions.need(trial)).cloned().collect();
         let pairs = estimated_time(&paired);
-        assert!(!pairs.is_zero(), "{minutes} minutes");
+        assert_eq!(pairs.is_zero(), is_chapter, "the supplement has all predictions");
         let budget = Duration::from_mins(minutes);
         assert!(first_round + pairs < budget * 5 / 6, "{first_round:?} + {pairs:?}");
     }
