@@ -475,9 +475,10 @@ fn the_parts_that_steer_get_no_hold_of_consensus() {
 }
 
 /// The beginnings of the ids that code derives from data, such as the key of a parameter.
-const DERIVED_IDS: [&str; 16] = [
+const DERIVED_IDS: [&str; 19] = [
     "answer-family-",
     "configurations-",
+    "cost-column-",
     "fault-reason-",
     "in-sentence-",
     "introduction-source-",
@@ -488,7 +489,9 @@ const DERIVED_IDS: [&str; 16] = [
     "phrase-",
     "policy-",
     "predicted-",
+    "setup-reads-",
     "site-",
+    "summary-column-",
     "system-",
     "value-",
     "verdict-column-",

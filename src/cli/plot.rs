@@ -111,6 +111,7 @@ pub fn run(args: PlotArgs) -> Result<(), CliError> {
     wanted.out = args.out;
     wanted.only = args.only;
     wanted.paper = args.paper;
+    wanted.pdf = args.paper;
     wanted.hlog = args.hlog;
     print_drawn(&folder.draw(&wanted)?);
     Ok(())

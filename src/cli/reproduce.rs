@@ -286,6 +286,7 @@ pub(super) fn run_plan(
         folder.decide()?;
         let mut wanted = Wanted::default();
         wanted.paper = true;
+        wanted.pdf = true;
         super::plot::print_drawn(&folder.draw(&wanted)?);
         let left = Vec::from_iter(plan.left_outdated()).join(", ");
         if !left.is_empty() {

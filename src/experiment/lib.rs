@@ -54,9 +54,10 @@ pub use run::share::Share;
 pub use run::{Reuse, RunTally, agent, calibrate, estimated_time, measuring_time};
 pub use spec::defined::DefinedPoints;
 pub use spec::overrides::Overrides;
+pub use spec::quantities;
 pub use spec::study::{self, Study};
 pub use spec::sweep::Sweep;
-pub use spec::wording::Wording;
+pub use spec::wording::{PHASE, Situation, Wording};
 pub use spec::{
     BUILT_IN, BUILT_IN_CLAIMS, BUILT_IN_PRICES, DiskFailures, Experiment, PROFILES, SpecError,
     figure, folder, kept, panel, seed_of_repeat, sets_repeats,

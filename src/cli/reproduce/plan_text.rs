@@ -118,9 +118,21 @@ fn print_table(plan: &Plan) {
     if !plan.open.is_empty() {
         println!("+: more repeats until {}", goal_text(plan));
     }
+    print_writes(plan, &rows);
     let done = plan.kept().count();
     if done > 0 {
         println!("already measured: {} in {}", trials_text(done), plan.out.display());
+    }
+}
+
+/// Prints how much the trials will wear the disks, if that is worth knowing.
+fn print_writes(plan: &Plan, rows: &[Row<'_>]) {
+    let cores = std::thread::available_parallelism().map_or(1, usize::from);
+    let trials = rows.iter().flat_map(|row| &row.own);
+    let gigabytes = trials.map(|trial| trial.config.written_bytes(cores)).sum::<f64>() / 1e9;
+    if gigabytes >= 1.0 {
+        let more = if plan.open.is_empty() { "" } else { ", and more with further repeats" };
+        println!("written to disk: roughly {gigabytes:.0} GB{more}");
     }
 }
 

@@ -4,7 +4,9 @@
 //! group names.
 
 use super::ENGLISH;
-use fluent_syntax::ast::{Entry, Expression, InlineExpression, Pattern, PatternElement};
+use fluent_syntax::ast::{
+    Entry, Expression, InlineExpression, Pattern, PatternElement, VariantKey,
+};
 use fluent_syntax::parser;
 use std::collections::{BTreeMap, BTreeSet};
 use std::sync::LazyLock;
@@ -20,6 +22,8 @@ pub enum CatalogueError {
     Invalid { file: String, line: usize, reason: String },
 }
 
+const PLURAL_FORMS: [&str; 6] = ["zero", "one", "two", "few", "many", "other"];
+
 /// What a text names.
 #[derive(Clone, Copy)]
 enum Reference<'a> {
@@ -28,6 +32,8 @@ enum Reference<'a> {
     Term(&'a str),
     /// A word after a `$` outside of braces.
     Unbraced(&'a str),
+    /// The key of a variant that a count selects.
+    PluralForm(&'a str),
     /// A message or a function. The former is usually a placeholder that lacks its `$`.
     Other(&'a str),
 }
@@ -105,6 +111,13 @@ impl<'a> Source<'a> {
                     return Err(self.error(name, format!("write '${name}' in braces")));
                 }
                 Reference::Unbraced(_) => continue,
+                Reference::PluralForm(key) if PLURAL_FORMS.contains(&key) => continue,
+                Reference::PluralForm(key) => {
+                    let forms = PLURAL_FORMS.join(", ");
+                    return Err(
+                        self.error(key, format!("'{key}' is no number, nor one of {forms}"))
+                    );
+                }
                 Reference::Placeholder(name) => (name, format!("${name}")),
                 Reference::Term(name) => (name, format!("-{name}")),
                 Reference::Other(name) => (name, name.to_owned()),
@@ -131,7 +144,8 @@ impl<'a> Source<'a> {
 
 fn language_tag(value: &Pattern<&str>) -> Option<LanguageIdentifier> {
     let [PatternElement::TextElement { value }] = value.elements.as_slice() else { return None };
-    value.parse().ok()
+    // A longer word, such as `deutsch`, is a well-formed tag of no language.
+    value.parse().ok().filter(|tag: &LanguageIdentifier| tag.language.as_str().len() <= 3)
 }
 
 fn english_placeholders() -> BTreeMap<&'static str, BTreeSet<&'static str>> {
@@ -192,6 +206,12 @@ fn references_of_expression<'a>(expression: &Expression<&'a str>) -> Vec<Referen
         | InlineExpression::FunctionReference { id, .. } => vec![Reference::Other(id.name)],
         InlineExpression::Placeable { expression } => references_of_expression(expression),
     };
+    if matches!(found[..], [Reference::Placeholder(name)] if name.ends_with("count")) {
+        found.extend(variants.iter().filter_map(|variant| match variant.key {
+            VariantKey::Identifier { name } => Some(Reference::PluralForm(name)),
+            VariantKey::NumberLiteral { .. } => None,
+        }));
+    }
     found.extend(variants.iter().flat_map(|variant| references(&variant.value)));
     found
 }

@@ -28,6 +28,8 @@ pub const ENGLISH: &str = concat!(
     "\n",
     include_str!("english/sections.ftl"),
     "\n",
+    include_str!("english/findings.ftl"),
+    "\n",
     include_str!("english/chapter.ftl"),
     "\n",
     include_str!("english/answers.ftl"),
@@ -37,6 +39,8 @@ pub const ENGLISH: &str = concat!(
     include_str!("english/names.ftl"),
     "\n",
     include_str!("english/experiments.ftl"),
+    "\n",
+    include_str!("english/predictions.ftl"),
 );
 
 /// The name of a user's catalogue in a directory of experiments.
@@ -158,6 +162,13 @@ pub fn resolve(written: &str) -> String {
         find(id, &arguments)
     };
     from_catalogue().unwrap_or_else(|| written.to_owned())
+}
+
+/// Returns the current text of the message `id` if `stored` is its English text, and otherwise
+/// `stored`.
+pub fn translated(id: &str, arguments: &[(&str, Argument<'_>)], stored: &str) -> String {
+    let is_built_in = in_english(|| find(id, arguments)).is_some_and(|english| english == stored);
+    find(id, arguments).filter(|_| is_built_in).unwrap_or_else(|| stored.to_owned())
 }
 
 /// Runs `work` with the English catalogue, for names that files and programs rely on.

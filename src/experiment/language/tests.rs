@@ -45,6 +45,8 @@ fn an_error_names_its_line() {
         ("trial-count = { -word }", "line 1: '-word' is no placeholder"),
         ("decimal-mark = ,\r\ntrial-count = { $count\r\n", "line 2: "),
         ("decimal-mark = ,\n\ndecimal-mark = .", "line 3: 'decimal-mark' is defined twice"),
+        ("language = deutsch", "line 1: give a language tag"),
+        ("trial-count = { $count ->\n [eins] a\n *[other] b\n}", "line 2: 'eins' is no number"),
         ("language = plain English", "line 1: give a language tag"),
     ] {
         let error = parse(source).err().unwrap();

@@ -2,6 +2,7 @@
 //! the committed ones differ.
 
 use super::trials_csv::{self, Content, ORIGIN};
+use crate::language;
 use crate::model::metric::table::{MEANINGS, METRICS};
 use crate::model::parameters::{Parameter, Parameters};
 use crate::spec::{BUILT_IN_CLAIMS, Experiment};
@@ -160,7 +161,7 @@ fn claims(are_checks: bool) -> Vec<String> {
         let [name, experiment, words] =
             ["name", "experiment", "claim"].map(|key| claim[key].as_str().unwrap());
         let is_listed = claim.get("check").is_some() == are_checks;
-        is_listed.then(|| format!("`{name}` | `{experiment}` | {words}."))
+        is_listed.then(|| format!("`{name}` | `{experiment}` | {}.", language::resolve(words)))
     };
     file["claims"].as_array().unwrap().iter().filter_map(row).collect()
 }

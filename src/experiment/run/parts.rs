@@ -98,7 +98,7 @@ mod tests {
         let paper = plan("paper", &[], None);
         assert_eq!(budgets_in_minutes(&paper), [120, 90]);
         assert_eq!(paper.allowed_time(), Duration::from_mins(210));
-        assert_eq!(paper.parts()[0].experiments.len(), 15);
+        assert_eq!(paper.parts()[0].experiments.len(), 17);
         assert!(paper.trials.is_sorted_by_key(|trial| !trial.experiment.starts_with("chapter-")));
     }
 

@@ -2,7 +2,7 @@
 //! before it starts.
 
 use super::outdated::earlier_ids;
-use super::request::Request;
+use super::request::{Request, repeat_few_sections};
 use super::{PlannedComparison, Reuse, plan, planned_comparisons};
 use crate::machine::{guard, provenance, restrictions};
 use crate::measure::skipped;
@@ -109,10 +109,11 @@ impl Plan {
 
     fn of_files(
         request: Request,
-        files: Vec<Experiment>,
+        mut files: Vec<Experiment>,
         decides_claim: &dyn Fn(&Trial) -> bool,
         notice: &dyn Fn(&str),
     ) -> Result<Self, PlanError> {
+        repeat_few_sections(&mut files);
         let mut overrides = Overrides::default();
         let path = &request.experiments;
         if !path.exists() && path != Path::new(DEFAULT_EXPERIMENTS_DIR) {
@@ -194,7 +195,7 @@ impl Plan {
 
     /// Refuses a run that would leave sections of another setting beside its own.
     fn check_setting(&self, notice: &dyn Fn(&str)) -> Result<(), PlanError> {
-        let planned: BTreeSet<&str> = self.trials.iter().map(|one| &*one.experiment).collect();
+        let planned: BTreeSet<&str> = self.trials.iter().map(|trial| &*trial.experiment).collect();
         let uses_study = |file: &Experiment| planned.contains(&*file.id) && file.is_section;
         if !self.request.setting.is_empty() && !self.files.iter().any(uses_study) {
             let option = &self.request.setting[0].0;
@@ -494,7 +495,8 @@ fn problem(
         }
     }
     let running = || experiments.iter().filter(|experiment| experiment.repeats > 0);
-    let is_taken = |set: &&String| running().any(|one| one.has_taken(set).unwrap_or(true));
+    let is_taken =
+        |set: &&String| running().any(|experiment| experiment.has_taken(set).unwrap_or(true));
     if let Some(set) = request.set.iter().find(|set| !trials.is_empty() && !is_taken(set)) {
         let why = "no trial would use it, because another setting overrides it";
         return Some(format!("{set}: {why}: omit it"));
@@ -547,7 +549,7 @@ mod tests {
     #[ignore = "long"]
     fn what_a_profile_leaves_out_runs_only_by_its_name() {
         let repeats = Vec::from_iter(chosen("paper", &[], &[]).iter().map(|one| one.1));
-        assert_eq!(repeats, [[3; 35].as_slice(), &[1]].concat());
+        assert_eq!(repeats, [[3; 37].as_slice(), &[1]].concat());
         let usual = chosen("quick", &[], &[]);
         let thrice: Vec<_> = usual.into_iter().map(|(id, _)| (id, 3)).collect();
         assert_eq!(chosen("quick", &[], &["repeats=3"]), thrice);

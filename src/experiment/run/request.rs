@@ -269,3 +269,17 @@ impl Request {
         Ok(experiment)
     }
 }
+
+/// Built-in sections have single trials so that the whole chapter ends in time. A run of a few sections
+/// has the time for confidence intervals.
+pub(super) fn repeat_few_sections(files: &mut [Experiment]) {
+    const SECTIONS_MAX: usize = 5;
+    if files.iter().filter(|file| file.is_section).count() > SECTIONS_MAX {
+        return;
+    }
+    for file in files.iter_mut().filter(|file| file.is_section && file.has_built_in_id()) {
+        for profile in file.profile.values_mut() {
+            profile.repeats.take_if(|repeats| *repeats == 1);
+        }
+    }
+}

@@ -183,6 +183,8 @@ pub enum BoundKind {
     /// transmission time plus one round trip, or the time that clients queue for the link if that
     /// is longer.
     Link,
+    /// The maximum throughput of each series, which is drawn in its colour.
+    LinkOfEach,
     /// The minimum write latency: one round trip, plus one sync as measured in the trials.
     RoundTripAndSync,
     /// The bytes sent to N - 1 other nodes per byte of user data, (N - 1)/k, with one line per
@@ -249,8 +251,9 @@ fn check_options(block: &Block) -> Result<(), String> {
     } else if (block.y_axis.is_some() || block.of.is_some()) && block.kind != KindName::Surface {
         return Err("y_axis and of are only for kind = \"surface\"".to_owned());
     }
-    if block.kind == KindName::LoadCurve && (block.facet.is_some() || block.bound.is_some()) {
-        return Err("a load curve takes no facet and no bound".to_owned());
+    let has_common_bound = block.bound.is_some_and(|bound| bound != BoundKind::LinkOfEach);
+    if block.kind == KindName::LoadCurve && (block.facet.is_some() || has_common_bound) {
+        return Err("a load curve takes no facet, and no bound but link_of_each".to_owned());
     }
     if block.samples_beyond.is_some() && block.kind != KindName::Percentiles {
         return Err("samples_beyond is only for kind = \"percentiles\"".to_owned());

@@ -6,6 +6,7 @@ use super::figure::FigureSpec;
 use super::panel::Panel;
 use super::selection::SECTION_PREFIX;
 use super::study::Study;
+use super::wording::check_selection;
 use super::{DiskFailures, Experiment, SpecError, points, stored_keys, unknown_key};
 use distkv_store::system::quoting::one_line;
 use serde::Deserialize;
@@ -97,6 +98,10 @@ impl Experiment {
             if let Some(why) = blocks.iter().find_map(|block| block.check(self).err()) {
                 return Some(format!("[[{name}]]: {why}"));
             }
+        }
+        if let Some(why) = self.situations.iter().find_map(|block| check_selection(&block.at).err())
+        {
+            return Some(format!("[[situation]]: {why}"));
         }
         let mut named = self.profile.values().flat_map(|profile| profile.figures.iter().flatten());
         let id = named.find(|id| !self.has_figure(id))?;

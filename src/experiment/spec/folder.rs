@@ -77,7 +77,8 @@ impl Experiment {
             None if files.is_empty() => return Self::built_in_for(study, source),
             None => parallel::try_map(&files, |file| read(file))?,
         };
-        let parsed = parallel::try_map(written, |one| one.with_supplement(study, source))?;
+        let parsed =
+            parallel::try_map(written, |experiment| experiment.with_supplement(study, source))?;
         let experiments = in_order(parsed.into_iter().flatten().collect(), path);
         check_ids(&experiments)?;
         Ok(experiments)

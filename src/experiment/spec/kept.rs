@@ -58,8 +58,9 @@ pub fn to_repeat(out: &Path, given: &Path, options: &[(String, String)]) -> Opti
     let present = Study::at(given).and_then(|study| study.with_options(&setting));
     let is_edited = Study::recorded_in(&out.join(&copies)).ok().flatten().is_some_and(|recorded| {
         let mut sections = recorded.sections.iter().flatten();
-        !present
-            .is_ok_and(|now| now.has_setting_of(&recorded) && sections.all(|one| now.lists(one)))
+        !present.is_ok_and(|now| {
+            now.has_setting_of(&recorded) && sections.all(|section| now.lists(section))
+        })
     });
     in_place_of(out, given).or_else(|| is_edited.then_some(copies))
 }

@@ -42,6 +42,8 @@ const COMPARED: [&str; 9] = [
 struct Pace {
     capacity_ops_per_s: f64,
     idle_seconds: f64,
+    /// The clients that it needs to fill its links, at any bandwidth.
+    clients_min: f64,
 }
 
 /// The paces of the points of a group; empty if none of them has a model.
@@ -77,6 +79,11 @@ impl Pace {
         Some(Self {
             capacity_ops_per_s: limits.into_iter().flatten().reduce(f64::min)?,
             idle_seconds: model.idle_operation_seconds() + PROCESSING_SECONDS,
+            clients_min: if point.has_entry_nodes() {
+                (CLIENTS_PER_ENTRY_NODE * u32::from(point.nodes)).next_power_of_two().into()
+            } else {
+                CLIENTS_OF_A_CHAIN
+            },
         })
     }
 }
@@ -92,7 +99,7 @@ impl Group {
             let offered = two_digits(share * self.least(|pace| pace.capacity_ops_per_s));
             plain.entry("offered_ops_per_s".to_owned()).or_insert(offered.into());
         }
-        let most = self.saturating_clients();
+        let most = self.saturating_clients(has_short_queues(table));
         let counts: Vec<u32> = match table.get("clients").and_then(Value::as_str) {
             Some(AUTO) => vec![most],
             Some(DOUBLING) => (0..=most.ilog2()).map(|doublings| 1 << doublings).collect(),
@@ -103,12 +110,17 @@ impl Group {
     }
 
     /// Enough clients for the fastest system, unless they would queue too long at the slowest.
-    fn saturating_clients(&self) -> u32 {
+    fn saturating_clients(&self, has_short_queues: bool) -> u32 {
         let wanted = self.0.iter().map(|pace| {
             pace.capacity_ops_per_s * (IDLE_MULTIPLE * pace.idle_seconds).max(QUEUE_SECONDS_MIN)
         });
         let wanted = wanted.fold(1.0, f64::max).log2().ceil();
-        let bearable = self.least(|pace| pace.capacity_ops_per_s) * QUEUE_SECONDS_MAX;
+        let slowest = self.least(|pace| pace.capacity_ops_per_s);
+        let mut bearable = slowest * QUEUE_SECONDS_MAX;
+        if has_short_queues {
+            let fewest = self.0.iter().map(|pace| pace.clients_min).fold(0.0, f64::max);
+            bearable = bearable.min((slowest * SHORT_QUEUE_SECONDS).max(fewest));
+        }
         let doublings = wanted.min(bearable.log2().floor()).clamp(2.0, 10.0);
         1 << nearest_count(doublings)
     }
@@ -143,6 +155,13 @@ pub(super) fn unfitted(table: &Values) -> Values {
     let mut plain = table.clone();
     plain.retain(|key, value| !is_derived(key, value));
     plain
+}
+
+/// A trial of less than a second cannot afford a long queue, and one with a peak finds further clients
+/// by itself.
+fn has_short_queues(table: &Values) -> bool {
+    table.get("peak").and_then(Value::as_bool) == Some(true)
+        || number(table, "duration_ms").is_some_and(|millis| millis < 1000.0)
 }
 
 fn has_derived_values(table: &Values) -> bool {
@@ -190,6 +209,9 @@ const IDLE_MULTIPLE: f64 = 3.0;
 const QUEUE_SECONDS_MIN: f64 = 0.035;
 /// A trial lasts for several times its queue, so a longer one would make it very long.
 const QUEUE_SECONDS_MAX: f64 = 1.5;
+const SHORT_QUEUE_SECONDS: f64 = 0.4;
+const CLIENTS_OF_A_CHAIN: f64 = 16.0;
+const CLIENTS_PER_ENTRY_NODE: u32 = 6;
 const WARMUP_ROUNDS: f64 = 1.5;
 /// The factor by which a trial may exceed the `duration_ms` of its file.
 const STRETCH_MAX: f64 = 10.0;

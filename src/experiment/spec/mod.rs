@@ -23,6 +23,7 @@ pub mod overrides;
 pub mod panel;
 mod point_error;
 mod points;
+pub mod quantities;
 mod roles;
 mod sections;
 pub(crate) mod selection;
@@ -52,7 +53,7 @@ use std::ffi::OsStr;
 use std::path::Path;
 use supplement::Supplement;
 use thiserror::Error;
-use wording::Wording;
+use wording::{Situation, Wording};
 
 /// The name and text of each built-in experiment file, sorted by name.
 pub const BUILT_IN: &[(&str, &str)] = include!(concat!(env!("OUT_DIR"), "/experiments.rs"));
@@ -99,6 +100,8 @@ pub struct Experiment {
     /// Whether it is a section of the evaluation chapter. Sections precede all other experiments.
     #[serde(skip)]
     pub is_section: bool,
+    /// The heading that it shares with neighbouring sections.
+    pub part: Option<String>,
     /// Whether its points take the parameters that they lack from the setting of the study.
     pub follows_setting: Option<bool>,
     /// These parameters; empty unless it follows the setting.
@@ -167,6 +170,8 @@ pub struct Experiment {
     pub is_beside_flexraft: bool,
     /// If given, its answer counts the ratios that are within this share of 1.
     pub tolerance: Option<f64>,
+    /// Sentences with which its answer begins.
+    pub introduction: Option<String>,
     /// Sentences with which its answer ends.
     pub remark: Option<String>,
     /// The sentences for its answer, of which the first that fits is taken.
@@ -178,6 +183,9 @@ pub struct Experiment {
     /// The sentences for its caveat, of which the first that fits is taken.
     #[serde(default, rename = "catch")]
     pub catches: Vec<Wording>,
+    /// The situations for which the summary recommends a system.
+    #[serde(default, rename = "situation")]
+    pub situations: Vec<Situation>,
     /// The profiles by name, such as `quick` and `paper`.
     #[serde(default)]
     pub profile: BTreeMap<String, Profile>,

@@ -51,6 +51,15 @@ impl Experiment {
         for side in sides.filter_map(|(_, side)| side.as_table_mut()) {
             side.iter_mut().for_each(|(_, value)| variables.replace(value));
         }
+        let selections = self.situations.iter_mut().map(|situation| &mut situation.at);
+        selections.flat_map(Values::values_mut).for_each(|value| variables.replace(value));
+        if self.is_general_section() {
+            // The replication that is drawn beside a code survives as many disk failures.
+            let copies = study.point().ok().and_then(|point| point.equally_durable_copies());
+            for panel in self.figures.iter_mut().flat_map(|figure| &mut figure.panels) {
+                panel.spread = panel.spread.and(copies);
+            }
+        }
         for blocks in [&mut self.answers, &mut self.findings, &mut self.catches] {
             *blocks = blocks.iter().flat_map(|block| variables.blocks(block)).collect();
         }

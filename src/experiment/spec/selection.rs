@@ -62,7 +62,7 @@ mod tests {
             }
         }
         assert_eq!(selected(&all, "Slow-Disk-slow-disk-p99"), ["slow-disk"], "as in a report");
-        assert_eq!(selected(&all, CHAPTER).len(), 15);
+        assert_eq!(selected(&all, CHAPTER).len(), 17);
         assert!(selected(&all, "slow").is_empty());
     }
 

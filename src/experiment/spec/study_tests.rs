@@ -15,7 +15,7 @@ fn options(text: &str) -> Vec<(String, String)> {
 fn points(section: &str, given: &str) -> Vec<Parameters> {
     let study = Study::default().with_options(&options(given)).unwrap();
     let all = Experiment::of_study(Path::new("no-such-folder"), &study).unwrap();
-    let experiment = all.into_iter().find(|one| one.short_id() == section).unwrap();
+    let experiment = all.into_iter().find(|found| found.short_id() == section).unwrap();
     experiment.under_profile("paper").unwrap().points().unwrap()
 }
 
@@ -78,13 +78,13 @@ fn a_section_leaves_out_the_codes_that_a_policy_refuses() {
 }
 
 #[test]
-fn the_offered_load_is_a_third_of_what_the_slowest_system_carries() {
+fn the_offered_load_is_a_tenth_of_what_the_slowest_system_carries() {
     for given in ["", SEVEN, "--rate 10 --value 1MiB"] {
         let all = points("latency", given);
         let bounds =
             all.iter().map(|point| CostModel::new(point).unwrap().link_ops_per_s().unwrap());
         let share = all[0].offered_ops_per_s / bounds.fold(f64::INFINITY, f64::min);
-        assert!((0.31..0.35).contains(&share), "{given}: {share}");
+        assert!((0.095..0.105).contains(&share), "{given}: {share}");
         assert!(all.iter().all(|point| point.offered_ops_per_s == all[0].offered_ops_per_s));
     }
 }
@@ -131,7 +131,7 @@ fn the_template_is_the_default_study() {
     let listed = study_in(dir.path(), &Study::template().unwrap()).unwrap();
     assert!(Study::at(dir.path()).unwrap().has_setting_of(&Study::default()));
     let sections = |all: Vec<Experiment>| -> Vec<String> {
-        all.into_iter().filter(|one| one.is_section).map(|one| one.id).collect()
+        all.into_iter().filter(|found| found.is_section).map(|found| found.id).collect()
     };
     assert_eq!(sections(listed), sections(Experiment::built_in().unwrap()));
 }

@@ -44,7 +44,8 @@ impl Experiment {
             return;
         }
         if self.is_section && self.has_built_in_id() {
-            self.remark = None;
+            (self.introduction, self.remark) = (None, None);
+            self.situations.clear();
         }
         if self.is_general_section() {
             for figure in &mut self.figures {
@@ -67,6 +68,8 @@ impl Experiment {
     pub(super) fn resolve_texts(&mut self) {
         let mut texts: Vec<&mut String> = vec![&mut self.title, &mut self.claim];
         texts.extend(self.question.iter_mut().chain(&mut self.remark));
+        texts.extend(self.introduction.iter_mut().chain(&mut self.part));
+        texts.extend(self.situations.iter_mut().map(|situation| &mut situation.text));
         for block in self.answers.iter_mut().chain(&mut self.findings).chain(&mut self.catches) {
             let sentences = [
                 &mut block.ahead,
@@ -76,6 +79,7 @@ impl Experiment {
                 &mut block.level,
                 &mut block.uncertain,
                 &mut block.otherwise,
+                &mut block.instead,
                 &mut block.unmeasured,
             ];
             texts.extend(sentences.into_iter().flatten());

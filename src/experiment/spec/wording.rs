@@ -1,6 +1,7 @@
 //! The sentences that an experiment file offers for its answer, its further findings and its catch.
 
 use super::figure::PERCENTILE;
+use super::quantities::{Quantity, Test};
 use super::{Experiment, Values, parameter_names};
 use serde::Deserialize;
 
@@ -25,6 +26,15 @@ pub struct Wording {
     pub at: Values,
     /// True if the throughput with the given clients counts, although there are peaks.
     pub below_peak: bool,
+    /// The tests that a point must pass to count.
+    #[serde(rename = "where")]
+    pub filter: Vec<Test>,
+    /// The tests that all points must pass for the sentences below.
+    pub when: Vec<Test>,
+    /// The sentence if they do not, or if the run lacks a number of the usual one.
+    pub instead: Option<String>,
+    /// True if its sentence belongs to the summary of the chapter, and not to the answer.
+    pub summary: bool,
     /// It is ahead at every point.
     pub ahead: Option<String>,
     /// It is ahead from one point of the x axis on.
@@ -43,8 +53,30 @@ pub struct Wording {
     pub unmeasured: Option<String>,
 }
 
-/// The names that may stand in braces in a sentence.
-const BLANKS: [&str; 17] = [
+/// A `[[situation]]` block: some points of the main figure, whose best system the summary recommends.
+#[derive(Clone, Debug, PartialEq, Deserialize)]
+#[serde(deny_unknown_fields)]
+pub struct Situation {
+    /// Its description, with the placeholders of a figure.
+    pub text: String,
+    /// The `column` of a panel.
+    pub panel: Option<String>,
+    /// The points that count, as in a [`Wording`].
+    #[serde(default)]
+    pub at: Values,
+}
+
+/// The key of `at` that selects the part of a timeline after so many events.
+pub const PHASE: &str = "phase";
+
+/// The names that may stand in braces in a sentence, besides those of a [`Quantity`].
+const BLANKS: [&str; 23] = [
+    "first_at",
+    "first_value",
+    "first_over_value",
+    "last_at",
+    "last_value",
+    "last_over_value",
     "of",
     "over",
     "at",
@@ -77,17 +109,15 @@ impl Wording {
                 "name '{name}': use lower-case letters, digits and '-', and not the word 'answer'"
             ));
         }
-        let known = parameter_names();
-        if let Some(key) = self.at.keys().find(|key| !known.contains(*key) && *key != PERCENTILE) {
-            return Err(format!("at: '{key}' is not a parameter"));
-        }
-        let Self { ahead, from, mixed, behind, level, uncertain, otherwise, .. } = self;
-        let sentences = [ahead, from, mixed, behind, level, uncertain, otherwise];
+        check_selection(&self.at)?;
+        let Self { ahead, from, mixed, behind, level, uncertain, otherwise, instead, .. } = self;
+        let sentences = [ahead, from, mixed, behind, level, uncertain, otherwise, instead];
         for rest in sentences.into_iter().flatten().flat_map(|text| text.split('{').skip(1)) {
             let blank = rest.split('}').next().unwrap_or_default();
-            if !BLANKS.contains(&blank) {
+            if !BLANKS.contains(&blank) && Quantity::named(blank).is_none() {
                 return Err(format!(
-                    "{{{blank}}} is not a placeholder; the placeholders are {}",
+                    "{{{blank}}} is not a placeholder; the placeholders are {}, and quantities \
+                     such as model and of_put_p99",
                     BLANKS.join(", ")
                 ));
             }
@@ -96,6 +126,18 @@ impl Wording {
             return Err("'unmeasured' cannot contain placeholders".to_owned());
         }
         Ok(())
+    }
+}
+
+/// Refuses a key of `at` that selects nothing.
+pub(super) fn check_selection(at: &Values) -> Result<(), String> {
+    let known = parameter_names();
+    match at
+        .keys()
+        .find(|key| !known.contains(*key) && ![PERCENTILE, PHASE].contains(&key.as_str()))
+    {
+        Some(key) => Err(format!("at: '{key}' is not a parameter")),
+        None => Ok(()),
     }
 }
 

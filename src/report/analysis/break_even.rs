@@ -3,6 +3,7 @@
 
 use crate::figures::break_even::{BreakEven, Slice};
 use crate::statistics::latency_model::{Conditions, LatencyModel, Outcome, Term};
+use crate::statistics::least_squares::Coefficient;
 
 /// The points at which the break-even curve passes measured conditions, in the order of these.
 pub enum Crossings {
@@ -18,8 +19,8 @@ pub struct Discrepancy {
     pub term: Term,
     /// 0 for the subject, and 1 for the baseline.
     pub system: usize,
-    pub ours: f64,
-    pub theirs: f64,
+    pub ours: Coefficient,
+    pub theirs: Coefficient,
 }
 
 impl Crossings {
@@ -85,6 +86,56 @@ pub fn thresholds(plot: &BreakEven) -> Vec<Conditions> {
     measured_slices(plot).into_iter().filter_map(threshold).collect()
 }
 
+/// The ends of the 95 % interval of a fitted `crossing`, along the sizes or else the bandwidths. An end
+/// is None if the model finds no difference within a factor of a thousand.
+pub fn interval(
+    plot: &BreakEven,
+    crossing: Conditions,
+    is_of_size: bool,
+) -> [Option<Conditions>; 2] {
+    const STEP: f64 = 1.01;
+    const STEPS: i32 = 695;
+    [-1, 1].map(|direction| {
+        let model = plot.model.as_ref().ok()?;
+        let mut farther = (1..=STEPS).map(|step| {
+            let factor = STEP.powi(direction * step);
+            if is_of_size {
+                Conditions { value_bytes: crossing.value_bytes * factor, ..crossing }
+            } else {
+                Conditions { rate_mbit: crossing.rate_mbit * factor, ..crossing }
+            }
+        });
+        farther.find(|point| model.outcome(*point) != Outcome::Indistinguishable)
+    })
+}
+
+/// The bandwidths at which all errors of both fits have one sign and are notable on average, each with
+/// its largest relative error.
+pub fn biased_rates(plot: &BreakEven) -> Vec<(f64, f64)> {
+    const ERRORS_MIN: usize = 6;
+    const MEAN_ERROR_MIN: f64 = 0.05;
+    let Ok(model) = &plot.model else { return Vec::new() };
+    let bias = |rate: f64| {
+        let samples = plot.points.iter().map(|point| point.sample);
+        let errors: Vec<f64> = samples
+            .filter(|sample| sample.conditions.rate_mbit == rate)
+            .flat_map(|sample| {
+                let fitted = model.predict(sample.conditions);
+                [fitted.subject_ms / sample.subject_ms, fitted.baseline_ms / sample.baseline_ms]
+            })
+            .map(|ratio| ratio - 1.0)
+            .collect();
+        let mean = errors.iter().sum::<f64>() / errors.len() as f64;
+        let is_biased = errors.len() >= ERRORS_MIN
+            && mean.abs() >= MEAN_ERROR_MIN
+            && errors.iter().all(|error| error * mean > 0.0);
+        let largest =
+            errors.into_iter().max_by(|left, right| left.abs().total_cmp(&right.abs()))?;
+        is_biased.then_some((rate, largest))
+    };
+    plot.rates().into_iter().filter_map(bias).collect()
+}
+
 /// The coefficients that differ between two studies, from the greatest factor down.
 pub fn discrepancies(ours: &LatencyModel, theirs: &LatencyModel) -> Vec<Discrepancy> {
     let mut found = Vec::new();
@@ -92,11 +143,11 @@ pub fn discrepancies(ours: &LatencyModel, theirs: &LatencyModel) -> Vec<Discrepa
         let pairs = ours.coefficients.iter().zip(&theirs.coefficients);
         for (term, (ours, theirs)) in Term::ALL.into_iter().zip(pairs) {
             if ours.differs_from(*theirs) {
-                found.push(Discrepancy { term, system, ours: ours.value, theirs: theirs.value });
+                found.push(Discrepancy { term, system, ours: *ours, theirs: *theirs });
             }
         }
     }
-    let size = |found: &Discrepancy| (found.ours / found.theirs).abs().ln().abs();
+    let size = |found: &Discrepancy| (found.ours.value / found.theirs.value).abs().ln().abs();
     found.sort_by(|left, right| size(right).total_cmp(&size(left)));
     found
 }

@@ -13,9 +13,12 @@ pub mod precision;
 pub mod predictions;
 pub mod published;
 pub mod quality;
+pub mod quantities;
+pub mod recommendation;
 pub mod regression;
 pub mod reproduction;
 #[cfg(test)]
 pub mod samples;
 pub mod scope;
 pub mod selection;
+pub mod systems;

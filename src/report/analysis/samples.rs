@@ -80,5 +80,6 @@ pub fn compare(figure: &Figure, results: &[TrialResult], keys: &str) -> Option<C
     let table = PointTable::new(&trials);
     let analysis = FigureAnalysis::new(figure);
     let wording = toml::from_str(keys).unwrap();
-    Selection::new(&analysis.datasets[0], &table.of(&figure.experiment), &wording).comparison()
+    let selection = Selection::new(&analysis.datasets[0], &table.of(&figure.experiment), &wording);
+    Some(selection.comparison()?.comparison)
 }

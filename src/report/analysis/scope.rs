@@ -1,8 +1,8 @@
 //! What some trials cover: their systems, their emulated conditions and their length.
 
-use crate::names::store_title;
+use crate::names::{plain_value, store_title};
 use crate::trials::{Note, Trial};
-use distkv_core::types::Code;
+use distkv_core::types::{Code, ReadFrom};
 use distkv_experiment::stats::median;
 use distkv_experiment::{DISTKV, Experiment, Shaper, TrialKind};
 use std::collections::{BTreeMap, BTreeSet};
@@ -35,6 +35,14 @@ pub struct Scope {
     pub has_sites: bool,
     /// The packet loss, in percent.
     pub losses: Option<Span>,
+    /// True if some trials run a YCSB workload.
+    pub has_workloads: bool,
+    /// True if some clients read from all nodes.
+    pub has_any_node_reads: bool,
+    /// The read modes of the trials of DistKV that read.
+    pub read_modes: BTreeSet<String>,
+    /// The size of the loaded records of each trial under load.
+    pub data_bytes: Vec<f64>,
     /// The measured time of each trial under load.
     seconds: Vec<f64>,
 }
@@ -56,6 +64,7 @@ impl Scope {
             if trial.parameters().kind != TrialKind::Codec {
                 scope.add_system(trial);
                 scope.add_network(trial);
+                scope.add_data(trial);
                 scope.seconds.extend(trial.run().map(|run| run.seconds));
             }
         }
@@ -64,8 +73,8 @@ impl Scope {
 
     /// The same scope for trials of `experiments`, which may have a default point.
     pub fn in_study_of<'a>(self, mut experiments: impl Iterator<Item = &'a Experiment>) -> Self {
-        let setting_code =
-            experiments.find_map(|one| one.setting.get("code")?.as_str()?.parse().ok());
+        let setting_code = experiments
+            .find_map(|experiment| experiment.setting.get("code")?.as_str()?.parse().ok());
         Self { setting_code, ..self }
     }
 
@@ -108,6 +117,19 @@ impl Scope {
         if let Ok(code) = parameters.parsed_code() {
             let experiments = self.systems.entry((parameters.policy.clone(), code)).or_default();
             experiments.insert(trial.experiment().to_owned());
+        }
+    }
+
+    fn add_data(&mut self, trial: &Trial) {
+        let parameters = trial.parameters();
+        let has_workload = !parameters.workload.is_empty();
+        self.has_workloads |= has_workload && parameters.trace.is_none();
+        if parameters.store == DISTKV && (has_workload || parameters.read_share > 0.0) {
+            self.has_any_node_reads |= parameters.read_from == ReadFrom::Any;
+            self.read_modes.insert(plain_value(trial.value("read_mode")));
+        }
+        if trial.run().is_some() {
+            self.data_bytes.push(parameters.records as f64 * parameters.value_bytes as f64);
         }
     }
 

@@ -2,11 +2,13 @@
 
 use super::comparison::{Comparison, Outcome};
 use super::dataset::{Condition, Dataset, Observation};
+use super::quantities::Facts;
+use crate::figures::Place;
 use crate::names::plain_value;
 use crate::points::Point;
 use crate::trials::{ParameterList, matches};
 use distkv_core::types::WriteTo;
-use distkv_experiment::{BaselineBy, Parameters, Wording, language, terms};
+use distkv_experiment::{BaselineBy, PHASE, Parameters, Wording, language, terms};
 use serde_json::Value;
 use std::collections::BTreeSet;
 
@@ -26,6 +28,12 @@ pub struct Selection<'a> {
     subject: Option<Selector<'a>>,
     /// None for the baseline, or for the second best system if there is no baseline.
     reference: Option<Selector<'a>>,
+}
+
+/// A comparison, with the points behind its outcomes.
+pub struct Selected<'a> {
+    pub comparison: Comparison,
+    pub facts: Facts<'a>,
 }
 
 /// What `of` or `over` names.
@@ -69,8 +77,18 @@ impl<'a> Selection<'a> {
         named.find(|(_, selector)| self.selected(selector).is_empty()).map(|(name, _)| name)
     }
 
+    /// All that `at` selects, whatever its system.
+    pub fn observations(&self) -> impl Iterator<Item = (&'a Observation<'a>, &'a Point<'a>)> {
+        let selected = self.members.iter().filter(|member| self.is_wanted(member));
+        selected.map(|member| (member.observation, member.point))
+    }
+
+    fn is_wanted(&self, member: &Member<'_>) -> bool {
+        self.at.iter().all(|(key, wanted)| member.has(key, wanted))
+    }
+
     /// None if the dataset lacks the numbers, or if a system would be compared with itself.
-    pub fn comparison(&self) -> Option<Comparison> {
+    pub fn comparison(&self) -> Option<Selected<'a>> {
         if self.reference.is_some() {
             return self.best_against(self.reference.as_ref());
         }
@@ -78,10 +96,11 @@ impl<'a> Selection<'a> {
             return self.best_against(self.dataset.baseline.map(Selector::System).as_ref());
         }
         // Against the second best, the best system has the least lead that is not negative.
+        let advantage = |found: &Selected<'_>| found.comparison.mean_advantage();
         self.systems()
             .filter_map(|reference| self.best_against(Some(&reference)))
-            .filter(|found| self.subject.is_some() || found.mean_advantage() >= 0.0)
-            .min_by(|left, right| left.mean_advantage().total_cmp(&right.mean_advantage()))
+            .filter(|found| self.subject.is_some() || advantage(found) >= 0.0)
+            .min_by(|left, right| advantage(left).total_cmp(&advantage(right)))
     }
 
     fn systems(&self) -> impl Iterator<Item = Selector<'a>> {
@@ -89,22 +108,22 @@ impl<'a> Selection<'a> {
     }
 
     /// Without a `reference`, each point is compared with its own baseline.
-    fn best_against(&self, reference: Option<&Selector<'_>>) -> Option<Comparison> {
+    fn best_against(&self, reference: Option<&Selector<'_>>) -> Option<Selected<'a>> {
         if let Some(subject) = &self.subject {
             return self.between(subject, reference);
         }
-        self.systems()
-            .filter_map(|subject| self.between(&subject, reference))
-            .reduce(|best, next| if next.rank() > best.rank() { next } else { best })
+        self.systems().filter_map(|subject| self.between(&subject, reference)).reduce(
+            |best, next| if next.comparison.rank() > best.comparison.rank() { next } else { best },
+        )
     }
 
     fn between(
         &self,
         subject: &Selector<'_>,
         reference: Option<&Selector<'_>>,
-    ) -> Option<Comparison> {
+    ) -> Option<Selected<'a>> {
         let mut subjects = self.selected(subject);
-        subjects.retain(|member| self.at.iter().all(|(key, wanted)| member.has(key, wanted)));
+        subjects.retain(|member| self.is_wanted(member));
         let pairs = match reference {
             Some(reference) => self.pairs(&subjects, reference),
             None => subjects.iter().map(|member| (*member, None)).collect(),
@@ -112,12 +131,19 @@ impl<'a> Selection<'a> {
         let (subjects, references): (Vec<_>, Vec<_>) = pairs.iter().copied().unzip();
         let references: Vec<Member<'_>> = references.into_iter().flatten().collect();
         let names = [self.name(&subjects)?, self.name(&references).or_else(|| self.baseline())?];
-        let outcomes = pairs.iter().filter_map(|&(member, other)| {
-            let mut outcome = self.outcome(member, other)?;
+        let (mut outcomes, mut facts) = (Vec::new(), Facts::new(self.dataset.metric()));
+        for &(member, other) in &pairs {
+            let Some(mut outcome) = self.outcome(member, other) else { continue };
             outcome.conditions.extend(self.own_parameters(member, &subjects));
-            Some(outcome)
-        });
-        Comparison::from_outcomes(self.dataset, names, outcomes.collect())
+            facts.add(&outcome, member.point, other.map(|other| other.point));
+            outcomes.push(outcome);
+        }
+        let mut are_kept = facts.keep_passing(&self.block.filter).into_iter();
+        outcomes.retain(|_| are_kept.next() == Some(true));
+        Some(Selected {
+            comparison: Comparison::from_outcomes(self.dataset, names, outcomes)?,
+            facts,
+        })
     }
 
     /// The members that `selector` selects, without the simulated twins of measured systems.
@@ -262,6 +288,11 @@ impl<'a> Member<'a> {
     }
 
     fn has(&self, key: &str, wanted: &Value) -> bool {
+        if key == PHASE
+            && let Place::Phase(number) = self.observation.row.place
+        {
+            return matches(&number.into(), wanted);
+        }
         matches(self.value(key), wanted)
     }
 

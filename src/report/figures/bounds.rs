@@ -3,6 +3,7 @@
 //! A bound follows from the configurations of the trials alone, except for the time of a sync: that
 //! is the least value that the trials measured. A bound with several values at one x is not drawn.
 
+use super::{Row, Series};
 use crate::trials::Trial;
 use distkv_core::config::NamedPolicy;
 use distkv_core::types::Code;
@@ -24,6 +25,8 @@ pub struct Bound {
     /// True for the ratio of two bounds. That is a model and no limit: a measured ratio exceeds it
     /// whenever the baseline is further from its own bound.
     pub is_ratio: bool,
+    /// The index of the series that it belongs to, unless it belongs to a class of systems.
+    pub series: Option<usize>,
     /// In the order of x.
     pub points: Vec<BoundPoint>,
 }
@@ -38,6 +41,7 @@ pub struct BoundPoint {
 
 /// A trial at its place on the x axis.
 pub struct Case<'a> {
+    pub series: usize,
     pub position: usize,
     pub x: f64,
     pub trial: &'a Trial,
@@ -48,13 +52,37 @@ pub struct Case<'a> {
 impl Bound {
     /// A bound that is no ratio. `name` is called for each language.
     fn new(name: impl Fn() -> String, points: Vec<BoundPoint>) -> Self {
-        Self { name: name(), english_name: in_english(&name), is_ratio: false, points }
+        Self {
+            name: name(),
+            english_name: in_english(&name),
+            is_ratio: false,
+            series: None,
+            points,
+        }
     }
 
     /// The bandwidth bound of a store that spreads `code` over more nodes than it has shards.
     pub fn of_spread(code: Code, nodes: u8, points: Vec<BoundPoint>) -> Self {
         let system = || terms::code_name(&code.to_string());
         Self::new(|| text!("bound-of-spread", system = system(), nodes = nodes), points)
+    }
+
+    /// The bound on the throughput of the series with this `index`, from its `cases`.
+    pub fn of_series(index: usize, series: &Series, cases: &[Case<'_>]) -> Option<Self> {
+        let point = |column: &[Case<'_>]| {
+            Some(column[0].point(column[0].value(BoundKind::Link, &Metric::Throughput)?))
+        };
+        let points: Vec<BoundPoint> = by_position(cases).filter_map(point).collect();
+        let name = |system: &str| {
+            text!("bound-of-system", bound = text!("bound-bandwidth"), system = system)
+        };
+        (!points.is_empty()).then(|| Self {
+            name: name(&series.legend),
+            english_name: in_english(|| name(&series.english_legend())),
+            is_ratio: false,
+            series: Some(index),
+            points,
+        })
     }
 
     /// Applies the `names` of a figure.
@@ -67,6 +95,11 @@ impl Bound {
     pub fn note(&self) -> String {
         let kind = if self.is_ratio { "; ratio of two bounds" } else { "" };
         format!("{}{kind}", self.english_name)
+    }
+
+    /// Its value at the position of `row`, unless it belongs to another series.
+    pub fn y_above(&self, row: &Row) -> Option<f64> {
+        self.y_at(row.position).filter(|_| self.series.is_none_or(|series| series == row.series))
     }
 
     pub fn y_at(&self, position: usize) -> Option<f64> {
@@ -97,7 +130,7 @@ pub fn bounds(kind: BoundKind, metric: &Metric, cases: &[Case<'_>]) -> Vec<Bound
     let is_ratio = cases.iter().any(|case| case.baseline.is_some());
     let entry = match kind {
         _ if is_ratio => "bound-model",
-        BoundKind::Link | BoundKind::LinkFullCopies => "bound-bandwidth",
+        BoundKind::Link | BoundKind::LinkOfEach | BoundKind::LinkFullCopies => "bound-bandwidth",
         BoundKind::NOverK => "bound-storage",
         BoundKind::WireShards => "bound-traffic",
         BoundKind::RoundTripAndSync => {
@@ -285,7 +318,7 @@ fn bound_value(kind: BoundKind, metric: &Metric, parameters: &Parameters) -> Opt
             let is_get = metric.latency().is_some_and(|(operation, _)| operation == quantity::GET);
             model()?.least_latency_ms(!is_get && parameters.read_share < 1.0)
         }
-        BoundKind::Link => model()?.link_ops_per_s(),
+        BoundKind::Link | BoundKind::LinkOfEach => model()?.link_ops_per_s(),
         BoundKind::LinkFullCopies => {
             let mut replicated = parameters.clone();
             "replicate".clone_into(&mut replicated.policy);
@@ -327,7 +360,7 @@ mod tests {
     }
 
     fn case<'a>(trial: &'a Trial, baseline: Option<&'a Trial>) -> Case<'a> {
-        Case { position: 0, x: 0.0, trial, baseline }
+        Case { series: 0, position: 0, x: 0.0, trial, baseline }
     }
 
     fn speedups(trial: &Trial, baseline: &Trial) -> Vec<Bound> {

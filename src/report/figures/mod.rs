@@ -25,7 +25,7 @@ pub mod samples;
 mod tests;
 pub mod wording;
 
-pub use build::{build_all, build_metric_panels, build_one, plotted_estimates};
+pub use build::{build_all, build_metric_panels, build_one, fill_placeholders, plotted_estimates};
 pub use error::{FigureError, Mixed};
 pub use figure::{Extras, Figure, Split};
 pub use panel::{

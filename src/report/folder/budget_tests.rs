@@ -279,7 +279,8 @@ fn quick_begins_with_the_question_of_the_thesis_and_covers_every_axis() {
     let names: Vec<&str> = run.map(|experiment| &experiment.id["chapter-".len()..]).collect();
     assert_eq!(
         names.join(" "),
-        "break-even rivals codes cluster-size packet-loss backends ycsb latency storage"
+        "break-even thesis bandwidth load latency stages value-size codes cluster-size backends \
+         ycsb storage rivals packet-loss failures leader-failure regions"
     );
 }
 
@@ -388,8 +389,9 @@ fn assert_short_answers(run_name: &str, report: &Report<'_>) {
     assert!(!answered.is_empty(), "{run_name}");
     for experiment in answered {
         let sentences = &experiment.answer.sentences;
-        let is_short = |text: &String| text.split(' ').count() <= 32 && !text.contains(';');
-        assert!(sentences.iter().all(is_short), "{sentences:?}");
+        let is_short = |text: &str| text.split(' ').count() <= 32 && !text.contains(';');
+        // An entry of the catalogue may have several sentences.
+        assert!(sentences.iter().flat_map(|text| text.split(". ")).all(is_short), "{sentences:?}");
         // A section of the chapter has a whole paragraph.
         assert!(experiment.experiment.is_section || sentences.len() <= 3, "{sentences:?}");
     }

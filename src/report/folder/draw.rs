@@ -6,7 +6,7 @@ use crate::figures::diagnostics::{self, FigureProblem};
 use crate::figures::{Figure, build_all, ids};
 use crate::format::marks::without_marks;
 use crate::model::{FigureReport, Report, Run, RunState};
-use crate::output::latex::{appendix, chapter, paper};
+use crate::output::latex::{appendix, chapter, paper, pdf};
 use crate::output::{configurations, figure_files, hlog, html, results_json, summary, terminal};
 use crate::points::PointTable;
 use crate::render::plot::Theme;
@@ -37,6 +37,8 @@ pub struct Wanted {
     pub only: Vec<String>,
     /// Whether to also write the directory `paper`, for LaTeX.
     pub paper: bool,
+    /// Whether to compile the chapter in that directory, if the run has one.
+    pub pdf: bool,
     /// Whether to also write the directory `histograms`.
     pub hlog: bool,
     /// The parameter on the x axis. If this or `metrics` is set, only new figures with these axes
@@ -127,7 +129,22 @@ impl RunFolder<'_> {
             }
             places.push(("figures", out.join("figures")));
             places.push(("report", self.write_page(out, report, &figures)?));
-            Ok(Drawn { text: without_marks(&terminal::report(report)), places })
+            let mut text = without_marks(&terminal::report(report));
+            if wanted.pdf && report.has_sections() {
+                let path = out.join("chapter.pdf");
+                match pdf::compile(&out.join("paper")) {
+                    Ok(pdf) => {
+                        write_generated(&path, &pdf)?;
+                        places.push(("chapter", path));
+                    }
+                    Err(error) => {
+                        let old =
+                            if path.exists() { " The existing chapter.pdf is older." } else { "" };
+                        text += &format!("{error}.{old}\n");
+                    }
+                }
+            }
+            Ok(Drawn { text, places })
         })
     }
 

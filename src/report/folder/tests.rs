@@ -251,8 +251,8 @@ fn a_section_from_before_studies_is_read_from_its_copy_and_keeps_its_verdicts() 
     let row = r#"[{"name": "old", "experiment": "chapter-codes", "verdict": "holds", "ratio": 2}]"#;
     std::fs::write(run.path().join("claims.json"), row).unwrap();
     let folder = RunFolder::read(run.path(), None, |_| true, &|_| ()).unwrap();
-    let copied = folder.definitions.experiments.iter().filter(|one| one.title == "Copy");
-    assert!(copied.map(|one| &one.id).eq(["chapter-codes"]));
+    let copied = folder.definitions.experiments.iter().filter(|found| found.title == "Copy");
+    assert!(copied.map(|found| &found.id).eq(["chapter-codes"]));
     folder.decide().unwrap();
     assert_eq!(verdicts::read_predictions(run.path()).unwrap()[0].name, "old");
 }

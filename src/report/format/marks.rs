@@ -18,10 +18,12 @@ pub enum Mark {
     Code,
     /// The title of a publication.
     Title,
+    /// The key of a publication, which only LaTeX prints.
+    Citation,
 }
 
 impl Mark {
-    const ALL: [Self; 4] = [Self::Thesis, Self::Reference, Self::Code, Self::Title];
+    const ALL: [Self; 5] = [Self::Thesis, Self::Reference, Self::Code, Self::Title, Self::Citation];
 
     /// Returns `value` with this mark.
     pub fn on(self, value: &str) -> String {
@@ -34,6 +36,7 @@ impl Mark {
             Self::Reference => '\u{2061}',
             Self::Code => '\u{2062}',
             Self::Title => '\u{2064}',
+            Self::Citation => '\u{200d}',
         }
     }
 }
@@ -53,5 +56,5 @@ pub fn parts(text: &str) -> impl Iterator<Item = (Option<Mark>, &str)> {
 
 /// Returns `text` as all outputs but LaTeX show it.
 pub fn without_marks(text: &str) -> String {
-    parts(text).map(|(_, part)| part).collect()
+    parts(text).filter(|(mark, _)| *mark != Some(Mark::Citation)).map(|(_, part)| part).collect()
 }

@@ -91,6 +91,12 @@ pub fn number_text(value: f64) -> String {
     })
 }
 
+/// The same, but a number that is whole apart from rounding errors has no decimals.
+pub fn whole_or_number_text(value: f64) -> String {
+    let is_whole = (value - value.round()).abs() < 1e-9;
+    if is_whole { value.round().to_string() } else { number_text(value) }
+}
+
 /// Formats a number with this many decimals.
 pub fn fixed_text(value: f64, decimals: usize) -> String {
     decimal(format!("{value:.decimals$}"))

@@ -3,9 +3,13 @@
 use super::{ExperimentReport, FigureReport, Report};
 use crate::analysis::environment::Environment;
 use crate::analysis::scope::Scope;
+use crate::analysis::systems::{SystemCost, usual_systems};
 use crate::figures::Figure;
+use crate::format::table::{Field, Table};
+use crate::text::answer::Recommendation;
 use crate::text::chapter::introduction;
 use crate::trials::Trial;
+use distkv_experiment::text;
 
 pub struct Chapter<'a> {
     /// The experiments that are sections, each with one figure. If the run has none, these
@@ -19,6 +23,8 @@ pub struct Chapter<'a> {
     pub usual_scope: Scope,
     /// Where these trials come from.
     pub environment: Environment,
+    /// The systems of its default point.
+    pub systems: Vec<SystemCost>,
 }
 
 pub struct Section<'a> {
@@ -32,6 +38,8 @@ pub struct Section<'a> {
 /// The findings of a chapter in a few sentences.
 pub struct Summary<'a> {
     pub sentences: Vec<String>,
+    /// The system to choose in each situation, with the experiment that shows it.
+    pub recommendations: Vec<(&'a ExperimentReport<'a>, &'a Recommendation)>,
     /// The experiment whose figure stands beside them.
     pub first: &'a ExperimentReport<'a>,
 }
@@ -64,9 +72,12 @@ impl<'a> Chapter<'a> {
             sections.iter().flat_map(|section| section.results.valid_trials()).collect();
         let scope = Scope::new(trials.iter().copied());
         let own = sections.iter().filter(|section| !section.results.experiment.is_beside_thesis);
-        let usual_scope = Scope::new(own.flat_map(|section| section.results.valid_trials()))
+        let usual: Vec<&Trial> = own.flat_map(|section| section.results.valid_trials()).collect();
+        let usual_scope = Scope::new(usual.iter().copied())
             .in_study_of(sections.iter().map(|section| section.results.experiment));
-        Self { sections, supplement, scope, usual_scope, environment: Environment::new(trials) }
+        let systems = usual_scope.usual_code().map(|code| usual_systems(&usual, code));
+        let (systems, environment) = (systems.unwrap_or_default(), Environment::new(trials));
+        Self { sections, supplement, scope, usual_scope, environment, systems }
     }
 
     /// The figures of the sections, in the order of their numbers.
@@ -99,10 +110,39 @@ impl<'a> Summary<'a> {
         let first = *chosen.first()?;
         let scope = Scope::new(first.valid_trials()).in_study_of([first.experiment].into_iter());
         let mut sentences = vec![introduction::summary(&scope)];
-        let answers = chosen.iter().filter_map(|results| results.answer.sentences.first());
-        sentences.extend(answers.cloned());
-        sentences.extend(chosen.iter().filter_map(|results| results.answer.provenance.clone()));
-        sentences.dedup();
-        Some(Self { sentences, first })
+        sentences.extend(chosen.iter().flat_map(|results| results.answer.headline.clone()));
+        let mut limits: Vec<_> =
+            chosen.iter().map(|results| results.answer.provenance.clone()).collect();
+        limits.dedup();
+        if let [common] = &limits[..] {
+            sentences.extend(common.clone());
+        } else {
+            let is_simulated = first.figures[0].figure.origin().simulated;
+            sentences.extend(is_simulated.then(|| text!("limit-simulated")));
+            let has_one_trial = |results: &&ExperimentReport<'_>| {
+                results.figures[0].figure.origin().trials_max == 1
+            };
+            sentences
+                .extend(chosen.iter().any(has_one_trial).then(|| text!("summary-single-trials")));
+        }
+        let of_experiment = |results: &'a ExperimentReport<'a>| {
+            results.answer.recommendations.iter().map(move |found| (results, found))
+        };
+        let mut sources = report.answered();
+        sources.sort_by_key(|results| !std::ptr::eq(*results, first));
+        let recommendations = sources.into_iter().flat_map(of_experiment).collect();
+        Some(Self { sentences, recommendations, first })
+    }
+
+    pub fn headings() -> [String; 4] {
+        ["situation", "choice", "result", "runner-up"]
+            .map(|id| text!(&format!("summary-column-{id}")))
+    }
+
+    /// The recommendations; None if there are none.
+    pub fn table(&self) -> Option<Table> {
+        let rows =
+            self.recommendations.iter().map(|(_, row)| row.cells().map(Field::Text).to_vec());
+        (!self.recommendations.is_empty()).then(|| Table::for_people(Self::headings(), rows))
     }
 }

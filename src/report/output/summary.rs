@@ -16,6 +16,9 @@ pub fn text(report: &Report<'_>) -> String {
     let mut text = format!("# {}\n", text!("report-results"));
     if let Some(summary) = Summary::new(report) {
         push_paragraph(&mut text, &markdown(&summary.sentences.join(" ")));
+        if let Some(table) = summary.table() {
+            push_table(&mut text, &table);
+        }
     }
     for warning in quality::warnings(&report.quality) {
         push_paragraph(&mut text, &markdown(&warning));
@@ -46,7 +49,8 @@ pub fn text(report: &Report<'_>) -> String {
     }
     text.push_str(&precision(report));
     text.push_str(&setup_and_statistics(report));
-    push_paragraph(&mut text, &markdown(&text!("report-prices", source = &report.prices.source)));
+    let source = report.prices.source_text();
+    push_paragraph(&mut text, &markdown(&text!("report-prices", source = source)));
     text
 }
 

@@ -4,19 +4,28 @@ use crate::analysis::predictions::Prediction;
 use crate::format::marks::without_marks;
 use crate::format::table::TERMINAL_WIDTH;
 use crate::format::wrapped;
-use crate::model::{ExperimentReport, FigureReport, Report};
+use crate::model::{ExperimentReport, FigureReport, Report, Summary};
 use crate::text::{predictions, quality};
 use distkv_experiment::text;
 use distkv_store::system::quoting::one_line;
 use std::fmt::Write as _;
 use std::io::IsTerminal as _;
 
+/// The summary takes the place of more sections than these.
+const SECTIONS_MAX: usize = 3;
+
 /// The answers, with the tally of the predictions. Those that failed are listed, and all if there is
 /// one question.
 pub fn report(report: &Report<'_>) -> String {
     let answered = report.answered();
     let mut answers: Vec<String> = answered.iter().map(|experiment| answer(experiment)).collect();
-    if let Some(index) = report.first_after_chapter() {
+    let section_count = answered.iter().filter(|results| results.experiment.is_section).count();
+    if section_count > SECTIONS_MAX
+        && let Some(found) = Summary::new(report).filter(|found| !found.recommendations.is_empty())
+    {
+        answers.drain(..section_count);
+        answers.push(summary(&found));
+    } else if let Some(index) = report.first_after_chapter() {
         answers.insert(index, text!("report-supplement-follows") + "\n\n");
     }
     let mut text = answers.concat();
@@ -69,6 +78,22 @@ fn answer(experiment: &ExperimentReport<'_>) -> String {
     if !answer.notes.is_empty() {
         text.push('\n');
         text.extend(answer.notes.iter().map(|note| paragraph(note)));
+    }
+    text + "\n"
+}
+
+/// The findings of a chapter, and the system to choose in each situation.
+fn summary(summary: &Summary<'_>) -> String {
+    let mut text =
+        format!("{}\n{}\n", text!("summary-title"), paragraph(&summary.sentences.join(" ")));
+    for (_, row) in &summary.recommendations {
+        let choice = text!("summary-choice", choice = &row.choice, result = &row.result);
+        text.push_str(&paragraph(&row.situation));
+        text.extend(
+            wrapped(&one_line(&choice), TERMINAL_WIDTH - 6)
+                .iter()
+                .map(|line| format!("      {line}\n")),
+        );
     }
     text + "\n"
 }

@@ -8,7 +8,7 @@ use thiserror::Error;
 #[derive(Clone, Debug)]
 pub struct Fit {
     pub coefficients: Vec<Coefficient>,
-    /// The share of the variance of the observations that the fit explains.
+    /// The share of the squared relative errors of the best constant that the fit removes.
     pub r_squared: f64,
     /// The mean size of the relative errors.
     pub error: f64,
@@ -125,12 +125,11 @@ fn solve(mut design: DMatrix<f64>) -> Result<Solution, FitError> {
 }
 
 fn r_squared(observed: &[f64], relative_errors: &[f64]) -> f64 {
-    let mean = observed.iter().sum::<f64>() / observed.len() as f64;
-    let total: f64 = observed.iter().map(|value| (value - mean).powi(2)).sum();
-    let residuals = observed.iter().zip(relative_errors).map(|(value, error)| value * error);
-    let unexplained: f64 = residuals.map(|residual| residual.powi(2)).sum();
+    let inverses: Vec<f64> = observed.iter().map(|value| value.recip()).collect();
+    let constant = inverses.iter().sum::<f64>() / dot(&inverses, &inverses);
+    let total: f64 = inverses.iter().map(|inverse| (constant * inverse - 1.0).powi(2)).sum();
     // Equal observations leave nothing to explain.
-    if total > f64::EPSILON * mean.powi(2) { 1.0 - unexplained / total } else { 1.0 }
+    if total > f64::EPSILON { 1.0 - dot(relative_errors, relative_errors) / total } else { 1.0 }
 }
 
 fn mean_size(values: &[f64]) -> f64 {

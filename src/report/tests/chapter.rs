@@ -78,7 +78,9 @@ fn assert_in_order(text: &str, parts: &[&str]) {
 fn the_sections_come_first_everywhere_and_all_other_figures_are_in_the_supplement() {
     let run = with_sections();
     let evaluation = read(&run, "paper/evaluation.tex");
-    assert_eq!(figure_ids(&evaluation), ["chapter-loss", "chapter-size"]);
+    assert_eq!(figure_ids(&evaluation), ["distkv-systems", "chapter-loss", "chapter-size"]);
+    let label = "\\label{tab:chapter-loss}";
+    assert!(read(&run, "paper/tables.tex").contains(label) && !evaluation.contains(label));
     assert_eq!(
         figure_ids(&read(&run, "paper/supplement.tex")),
         ["other", "other-latency", "chapter-loss-latency", "chapter-size-latency"]
@@ -129,4 +131,38 @@ fn the_introduction_and_the_setup_describe_the_measured_cluster() {
     let parts = ["EC~4+3 denotes", "four data shards", "seven-way replication", "{7 nodes.}"];
     assert_in_order(&evaluation, &parts);
     assert!(!evaluation.contains("3+2 denotes") && !evaluation.contains("five"), "{evaluation}");
+}
+
+#[test]
+fn a_cause_is_named_only_if_the_trials_pass_its_tests() {
+    let findings = "finding = [\
+        { when = ['of_quorum > over_quorum'], otherwise = 'It needs {of_quorum} of {of_nodes}.' },\
+        { when = ['both_network_bound'], otherwise = 'Links.', instead = 'No link, {range}x.' },\
+        { otherwise = 'The bound is {of_bound}.' },\
+        { where = ['of_value_bytes > 2000'], otherwise = 'Only {of_value_bytes} count.' },\
+    ]";
+    let findings = findings.replace("{ w", "{ over = 'policy=replicate', w");
+    let text = read(drawn(&[("chapter-size", &findings)]), "summary.md");
+    assert_in_order(&text, &["It needs 5 of 5 nodes. No link, 2.0x. Only 4 KiB count."]);
+}
+
+#[test]
+fn the_summary_recommends_the_best_system_and_names_both_in_a_tie() {
+    let keys = "part = 'Is it fast?'\n\
+        situation = [{ text = 'Values of {value_bytes}', at = { value_bytes = 'highest' } }]";
+    for (speedup, row) in
+        [(2, ["EC 3+2 ", "Replication (5x): "]), (1, [" or ", "none clearly behind"])]
+    {
+        let run = tempfile::tempdir().unwrap();
+        drawn_as(run.path(), &[("chapter-loss", keys), ("chapter-size", keys)], speedup);
+        for file in ["summary.md", "report.html"] {
+            let text = read(&run, file).replace('<', " <");
+            assert_in_order(&text, &["Values of 4 KiB", row[0], row[1], "Is chapter-loss fast?"]);
+        }
+        let evaluation = read(&run, "paper/evaluation.tex");
+        assert_eq!(evaluation.matches("{Is it fast?}{").count(), 1);
+        let parts =
+            ["{Systems and cost", "{Is it fast?}", "{Validation", "{Summary}", "Values of 4~KiB"];
+        assert_in_order(&evaluation, &parts);
+    }
 }

@@ -1,11 +1,11 @@
 //! Draws runs in a pseudo-language, to find text that bypasses the catalogue, and names for programs
 //! that depend on it.
 
-use crate::Prices;
 use crate::analysis::predictions::claims_json;
 use crate::figures::samples::published_run;
 use crate::folder::{Definitions, RunFolder, Wanted};
-use distkv_experiment::language::{Catalogue, ENGLISH};
+use crate::output::latex::references::REFERENCES;
+use distkv_experiment::language::{self, Catalogue, ENGLISH};
 use distkv_experiment::quantity::{GET, PUT};
 use distkv_experiment::sample::sample;
 use distkv_experiment::{TimelineEvent, TrialResult};
@@ -27,7 +27,7 @@ const MACROS: [&str; 4] = [
 ];
 /// The LaTeX commands whose argument is a name or code.
 const NAMING_COMMANDS: &str = "label ref input end includegraphics usepackage documentclass arabic \
-    texttt distkvdefine distkvunmeasured";
+    texttt distkvcite distkvgraphic distkvdefine distkvunmeasured";
 
 #[test]
 #[ignore = "long"]
@@ -258,11 +258,22 @@ impl Data {
             texts.extend(strings(&serde_json::json!(provenance)));
             texts.extend(provenance.crate_versions.into_keys());
         }
-        let mut sentences = vec![Prices::built_in().unwrap().source];
+        let mut sentences = Vec::new();
+        for reference in &REFERENCES {
+            texts.extend(
+                [reference.key, reference.authors, reference.title, reference.venue]
+                    .map(String::from),
+            );
+        }
         let verdicts = fs::read_to_string(run.join("claims.json")).unwrap_or("[]".to_owned());
         for prediction in claims_json::read(&verdicts).unwrap() {
+            // A stored run may have an earlier wording, which is then its own text.
+            if language::find(&format!("claim-{}", prediction.name), &[]).as_ref()
+                != Some(&prediction.statement)
+            {
+                sentences.push(prediction.statement);
+            }
             texts.push(prediction.name);
-            sentences.push(prediction.statement);
         }
         let words = texts.iter().flat_map(|text| words(text)).map(str::to_owned).collect();
         Self { words, sentences }

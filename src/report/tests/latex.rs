@@ -9,6 +9,7 @@ use super::synthetic::gallery;
 use crate::figures::Figure;
 use crate::figures::samples::figures_of;
 use crate::format::table::{Field, PageLayout, Table};
+use crate::output::latex::pdf;
 use crate::render::tables::print_table;
 use serde_json::Value;
 use std::fmt::Write as _;
@@ -72,11 +73,13 @@ fn output(dir: &Path, program: &str, arguments: &[&str]) -> String {
     String::from_utf8_lossy(&output.stdout).into_owned()
 }
 
-/// Compiles `NAME.tex` twice, because the second pass resolves the labels of the first.
+/// Compiles `NAME.tex` twice, because the second pass resolves the labels of the first, and once
+/// more if their numbers have moved a page break.
 fn compile(dir: &Path, name: &str) -> Compiled {
     let pass = || output(dir, "pdflatex", &["-interaction=nonstopmode", name]);
     pass();
-    let log = pass().replace('\n', "");
+    let second = pass();
+    let log = if second.contains("Rerun to") { pass() } else { second }.replace('\n', "");
     let text = output(dir, "pdftotext", &[&format!("{name}.pdf"), "-"]);
     Compiled { log, text: text.split_whitespace().collect::<Vec<_>>().join(" ") }
 }
@@ -135,7 +138,8 @@ fn the_chapter_compiles_in_the_usual_classes_and_with_the_usual_packages() {
         (&babel, true),
     ] {
         let body = format!(
-            r"\input{{paper/numbers}}{CHAPTER}\section{{Is \result{{size/speedup}} much?}}
+            r"\input{{paper/numbers}}{CHAPTER}\input{{paper/tables}}
+              \section{{Is \result{{size/speedup}} much?}}
               See \ref{{fig:chapter-size}}, \ref{{tab:chapter-size}} and \ref{{sec:chapter-size}}."
         );
         let compiled = document(run.path(), &format!(r"{preamble}\input{{paper/numbers}}"), &body);
@@ -164,6 +168,31 @@ fn our_documents_have_no_bitmap_fonts_with_or_without_latin_modern() {
             assert!(fonts.contains("Type 1") && !fonts.contains("Type 3"), "{name}:\n{fonts}");
         }
     }
+}
+
+#[test]
+#[ignore = "uses other programs"]
+fn the_chapter_is_compiled_with_its_references_and_bibtex_reads_their_file() {
+    if !has_latex() {
+        return;
+    }
+    let run = with_sections();
+    let dir = run.path().join("paper");
+    fs::write(dir.join("chapter.pdf"), pdf::compile(&dir).unwrap()).unwrap();
+    let text = output(&dir, "pdftotext", &["chapter.pdf", "-"]);
+    let parts = ["Multi-Paxos [1]", "The Part-Time Parliament", "Data tables"];
+    assert!(parts.iter().all(|part| text.contains(part)) && !text.contains("??"), "{text}");
+
+    let body = format!(
+        r"{CHAPTER}\nocite{{*}}\bibliographystyle{{plain}}\bibliography{{paper/references}}"
+    );
+    document(run.path(), r"{article}\newcommand{\distkvcite}[1]{~\cite{#1}}", &body);
+    let log = output(run.path(), "bibtex", &["thesis"]);
+    assert!(!log.contains("arning") && !log.contains("error"), "{log}");
+    compile(run.path(), "thesis").assert_is_clean();
+
+    fs::write(dir.join("evaluation.tex"), r"\nosuchcommand").unwrap();
+    assert!(pdf::compile(&dir).unwrap_err().to_string().ends_with("Undefined control sequence"));
 }
 
 #[test]
@@ -197,8 +226,8 @@ fn the_chapter_keeps_the_order_of_floats_and_the_font_and_width_of_tables() {
         text.find("Figure 1: The testbed").unwrap() < text.find("Figure 2:").unwrap(),
         "{text}"
     );
-    // Those of the setup, of two figures and of their precision.
-    assert_eq!((log.matches("tabular in").count(), log.matches("tabular in 5pt").count()), (4, 4));
+    // Those of the costs and of the setup.
+    assert_eq!((log.matches("tabular in").count(), log.matches("tabular in 5pt").count()), (2, 2));
 
     let preamble = r"{report}\AddToHook{env/tabular/begin}{\Large}\linespread{1.5}";
     let body = format!(r"{CHAPTER}\begin{{table}}\input{{paper/other}}\end{{table}}");

@@ -7,7 +7,7 @@ use crate::format::table::{Field, Table};
 use crate::format::{listed, number_text};
 use crate::trials::Note;
 use distkv_experiment::effort::budget_text;
-use distkv_experiment::language::{self, decimal, in_english};
+use distkv_experiment::language::{self, decimal};
 use distkv_experiment::text;
 
 const BRIEF_COLUMNS: [&str; 5] = ["prediction", "threshold", "measured", "interval", "verdict"];
@@ -142,7 +142,9 @@ fn full_row(prediction: &Prediction) -> Vec<Field> {
 
     let mut row = brief_row(prediction);
     row.push(Field::count(prediction.pairs.used));
-    row.push(Field::Text(answer(prediction).unwrap_or_else(|| prediction.statement.clone())));
+    let id = format!("claim-{}", prediction.name);
+    let statement = || language::translated(&id, &[], &prediction.statement);
+    row.push(Field::Text(answer(prediction).unwrap_or_else(statement)));
     row.push(Field::Text(remarks.join("; ")));
     row
 }
@@ -153,9 +155,7 @@ fn full_row(prediction: &Prediction) -> Vec<Field> {
 fn answer(prediction: &Prediction) -> Option<String> {
     let stored = prediction.answer_template.as_ref()?;
     let id = format!("predicted-{}", prediction.name);
-    let entry = || language::find(&id, &[("ratio", "{}".into())]);
-    let is_built_in = in_english(entry).as_ref() == Some(stored);
-    let template = if is_built_in { &entry()? } else { stored };
+    let template = language::translated(&id, &[("ratio", "{}".into())], stored);
     Some(template.replace("{}", &number_text(prediction.ratio?)))
 }
 

@@ -1,5 +1,6 @@
 //! Notes: the facts about a trial or a point that a reader of its numbers must know.
 
+use distkv_experiment::bottleneck::Bottleneck;
 use distkv_experiment::conditions::is_distortion;
 use distkv_experiment::{remarks, terms};
 
@@ -91,6 +92,11 @@ impl Note {
     /// The resource that limited the trial, if this note names one.
     pub fn bottleneck(self) -> Option<&'static str> {
         remarks::limit_words(self.0)
+    }
+
+    /// True if it names the CPU or the disk as the bottleneck, and no link.
+    pub fn is_machine_bottleneck(self) -> bool {
+        Bottleneck::OF_MACHINE.iter().any(|bottleneck| bottleneck.key() == self.0)
     }
 
     /// True for a condition of the machine that distorts a trial.

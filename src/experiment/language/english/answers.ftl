@@ -129,22 +129,23 @@ limit-lift-load-link = To lift the limit, add a host with the role 'load', since
 limit-lift-clients = To lift the limit, use --set clients=N --set peak=true, which tries up to 4N clients.
 limit-lift-records = To lift the limit, use --set records=N, 8 per reading client.
 
-## The answers on the stages of a write and on break-even points
+## The answer on break-even points
 
-stages-largest = The largest stage is { $stage }, with { $shares }.
-stages-largest-in-panel = At { $panel }, the largest stage is { $stage }, with { $shares }.
-# One item of the shares above.
-stages-share = { $percent } % of { $total } for { $system }
-stages-first = { $stage } takes at most { $percent } % of any total.
 break-even-many = The figure { $figure } shows where each of the { $count } systems breaks even with its baseline.
 
 ## The comparison with the original thesis
 
 thesis-tally = { $reproduced ->
-    [0] We reproduce 0 of the { $tested } findings that we tested.
-   *[other] We reproduce { $reproduced } of the { $tested } findings that we tested: { $findings }.
+    [0] We reproduce 0 of the { $tested } findings of { $thesis } that we tested.
+   *[other] We reproduce { $reproduced } of the { $tested } findings of { $thesis } that we tested: { $findings }.
 }
 thesis-differs = Where { $thesis } finds that { $finding }, we measure { $ratio } the latency of replication.
+thesis-processing =
+    The difference lies in processing, and not in the network. At { $bandwidth }, the transfers of a
+    coded write of { $size } need { $bound }. In { $thesis }, that write takes { $their_coded } and
+    a replicated one { $their_replicated }, whereas ours take { $our_coded } and
+    { $our_replicated }, which depends on our processor and disk. The break-even point of
+    { $thesis } is therefore a property of its implementation, and not of erasure coding.
 thesis-finding-slow-links = EC writes large values faster up to 25 Mbit/s
 thesis-finding-break-even = EC breaks even between 40 and 70 Mbit/s
 thesis-finding-fast-links = EC writes large values slower at 10 Gbit/s
@@ -159,9 +160,12 @@ thesis-agreeing = { $agreeing } of { $count }
 thesis-note-ratios = A ratio is the mean latency of erasure coding relative to that of replication.
     Points agree if their ratios are on the same side of 1, even within the noise. For writes, the
     analytical model gives 0.6x.
-thesis-note-responses = In { $thesis }, the client sends its values in base64, and responses bypass
-    the bandwidth limit. Our responses are subject to it, and are not cached.
-thesis-note-bound = From 200 kB upwards and at 1 to 70 Mbit/s, our write latency is { $low }x to { $high }x the bandwidth bound.
+thesis-note-responses =
+    For reads, only the direction of a difference is comparable: in { $thesis }, responses bypass
+    the bandwidth limit, whereas ours are subject to it. Its client also sends values in base64.
+thesis-note-bound =
+    At those of our points that have at least 200 kB and at most 70 Mbit/s, the write latency is
+    { $low }x to { $high }x the time of the transfers alone.
 
 ## The comparison with the FlexRaft paper
 

@@ -8,7 +8,7 @@ thesis-footnote = Muhamad Aji Wibisono, { $title }, Institut Teknologi Bandung, 
 
 ## The first sentence of the summary, and the introduction of the chapter. $code is the name of a code,
 ## such as EC 3+2. $data and $parity are its numbers of shards as words, and $parity_count selects a
-## plural. The shards occupy $overhead times the size of a value.
+## plural. The shards occupy $overhead times the size of a value. $citation is empty except in LaTeX.
 
 summary-of-comparison = This run compares erasure coding with replication in one key-value store:
     { $code } splits each value into { $data } data shards and adds { $parity } parity { $parity_count ->
@@ -23,11 +23,11 @@ summary-of-coding = This run measures erasure coding: { $code } splits each valu
 summary-of-store = This run measures DistKV, a key-value store that orders its writes with Multi-Paxos.
 summary-of-harness = This run uses the benchmark harness of DistKV.
 introduction-of-comparison = This evaluation compares erasure coding (EC) with replication in DistKV, a
-    key-value store that orders its writes with Multi-Paxos.
+    key-value store that orders its writes with Multi-Paxos{ $citation }.
 introduction-of-store = This evaluation measures DistKV, a key-value store that orders its writes with
-    Multi-Paxos.
+    Multi-Paxos{ $citation }.
 introduction-of-harness = This evaluation uses the benchmark harness of DistKV.
-introduction-code = { $code } denotes a Reed-Solomon code that splits each value into { $data } data
+introduction-code = { $code } denotes a Reed-Solomon code{ $citation } that splits each value into { $data } data
     shards and adds { $parity } parity { $parity_count ->
         [1] shard
        *[other] shards
@@ -51,15 +51,15 @@ introduction-replicate = With { $replication }, the leader stores a full copy of
     one to each of the other replicas.
 introduction-chain = Chain replication stores full copies, but each node forwards the value to the next,
     so the leader sends it only once. It is Multi-Paxos on the route of van Renesse and Schneider (OSDI
-    2004), not their protocol.
-introduction-craft = { $code } follows the protocol of CRaft (Wang et al., FAST 2020): the leader sends
+    2004){ $citation }, not their protocol: a write commits at a majority, and not at the tail.
+introduction-craft = { $code } follows the protocol of CRaft (Wang et al., FAST 2020){ $citation }: the leader sends
     each follower only its own shard, and sends full copies while too many nodes are down for that.
-    Unlike CRaft's leader, ours stores only a shard.
+    Unlike CRaft, it runs on Multi-Paxos, and its leader keeps a full copy only in that case.
 # $systems is a list of the following entries.
-introduction-published = We have also implemented { $systems } in DistKV.
-introduction-source-crossword = Crossword (Hu et al., arXiv:2509.07157)
-introduction-source-flexraft = FlexRaft (Zhang, Kang and Lee, ICPP 2023)
-introduction-source-rs-paxos = RS-Paxos (Mu et al., HPDC 2014)
+introduction-published = We have also implemented the choice of codes and quorums of { $systems } on the same log.
+introduction-source-crossword = Crossword (Hu et al., arXiv:2509.07157){ $citation }
+introduction-source-flexraft = FlexRaft (Zhang, Kang and Lee, ICPP 2023){ $citation }
+introduction-source-rs-paxos = RS-Paxos (Mu et al., HPDC 2014){ $citation }
 # Describe a policy of your own here. Select by $policy if you have several.
 introduction-own-policy = In { $system }, our own policy { $policy } decides what each node receives of a
     value.
@@ -70,6 +70,68 @@ introduction-thesis = We also compare our results with those of { $thesis }, who
     measured the first implementation of DistKV.
 introduction-outline = Table { $table } lists the setup that all experiments share, and each caption gives
     the conditions of its figure. Section { $section } discusses the limits of these measurements.
+introduction-summary = Section { $section } summarises the results.
+
+## The systems, the cost model and the method
+
+systems-title = Systems and cost model
+diagram-title = A write in each system
+diagram-caption =
+    Each number is the part of the value that a node stores. The filled nodes must have their part
+    before the write commits.
+diagram-client = client
+diagram-leader = leader
+diagram-any-node = any node
+cost-overview =
+    Figure { $figure } shows the path of a write, and Table { $table } the costs that follow from
+    it.
+cost-quorum =
+    To survive f failures, a write needs f + 1 copies, or k + f shards if k of them restore the
+    value. A code can therefore need all nodes in its quorum; while one is down, the leader must
+    send more to the others.
+cost-any-node =
+    With any-node writes, the value and its shards are spread evenly over the incoming links of all
+    nodes.
+cost-throughput =
+    The bandwidth of a link, divided by the bytes that an operation puts on the busiest one, bounds
+    the throughput; the figures draw this bandwidth bound.
+cost-latency =
+    At a light load, the latency consists of the transfers that precede the commit, and of the round
+    trip to the farthest node of the quorum.
+cost-prediction =
+    Predictions also count headers, acknowledgements and cache misses. The model has no fitted
+    constant, and leaves out the CPU and the disk.
+cost-title = The cost of a write
+cost-caption =
+    Bytes and transfers are in multiples of the value, without headers; the transfers include the
+    client's. The last row is calculated only: each key has its copies on some of the nodes, and any
+    node accepts writes.
+cost-adaptive =
+    An adaptive policy is listed with the fewest shards that it sends; it may send more to wait for
+    fewer nodes.
+cost-column-system = System
+cost-column-link-bytes = Bytes on the busiest link
+cost-column-quorum = Nodes in a write quorum
+cost-column-transfers = Transfers until commit
+cost-column-storage = Storage
+cost-column-tolerated = Failures tolerated
+cost-spread = { $system } across { $nodes } nodes
+method-title = Setup and method
+# $conditions is a list such as: 5 nodes, 16 KiB values and 50 Mbit/s.
+method-default =
+    The default point has { $conditions } per node, and each section varies its own axis around it.
+method-trials =
+    Each trial starts a new cluster, loads its records and warms up before it measures. Clients have
+    one operation in flight each, unless a load is offered at a fixed rate.
+method-reads =
+    With any-node reads, clients read from all nodes; a node that has neither a copy nor the value
+    in its cache first gathers shards from the others.
+method-peaks = For a peak throughput, we double the number of clients until it no longer rises.
+method-workloads =
+    The mixed workloads are those of YCSB{ $citation }, issued by our own load generator.
+method-bottlenecks =
+    We name a link, the CPU or the disk as the bottleneck only if the counters of those trials show
+    it saturated; for a link, that means at least 80 % busy.
 
 ## The table of the setup. Each heading is followed by the entries of its row.
 
@@ -105,6 +167,14 @@ setup-bandwidth = a bandwidth of { $value } Mbit/s
 setup-round-trip = a round-trip time of { $value } ms
 setup-regions = the round-trip times between regions
 setup-loss = { $value } % packet loss
+setup-data = Data
+setup-data-size = { $median } of records.
+setup-data-sizes = { $low } to { $high } of records per trial; the median is { $median }.
+setup-consistency = Consistency
+setup-ordered-writes = All writes are ordered in one log.
+setup-reads-linearizable = Reads are linearizable.
+setup-reads-lease = Reads in the mode lease rely on the leader's lease.
+setup-reads-eventual = Reads in the mode eventual may be stale.
 setup-defaults = Defaults
 setup-trials = Trials
 setup-timed-trials = { $trials } in { $time }; { $per_point } per point.
@@ -122,12 +192,17 @@ setup-pairs = Ratios to a baseline come from paired trials.
 
 chapter-title = Evaluation
 chapter-without-figures = This run has no figures.
+# $sentence is the first result of a section, without its full stop.
+chapter-with-figure = { $sentence } (Figure { $figure }).
 chapter-figure-and-values = Figure { $figure } shows the results, and Table { $table } lists the values.
 chapter-figure-and-fits = Figure { $figure } shows the results, and Table { $table } lists the fits.
 chapter-two-figures = Figures { $figure } and { $last_figure } show the results, and Tables { $table } and
     { $last_table } list their values.
 chapter-several-figures = Figures { $figure } to { $last_figure } show the results, and Tables { $table }
     to { $last_table } list their values.
+tables-title = Data tables
+tables-introduction = The following tables list the values of the figures, and their precision.
+latex-references = References
 supplement-title = Supplementary results
 # It precedes the numbers of sections, figures and tables.
 supplement-prefix = S
@@ -154,6 +229,68 @@ latex-not-measured = {"["}not measured]
 latex-words-after-numbers = B kB KiB MB MiB GB GiB TB s ms us µs min Mbit Gbit ops op writes reads
 latex-words-before-numbers = EC DistKV Linux
 
+## Validation. $median, $lowest, $highest and $tolerance are percentages.
+
+validation-title = Validation and threats
+validation-model = Error of the model
+validation-network-bound =
+    At { $agreeing } of the { $count } network-bound points, the measured throughput is within
+    { $tolerance } % of the prediction. The median point reaches { $median } % of its prediction,
+    and the range is { $lowest } % to { $highest } %.
+validation-outliers =
+    The points outside that tolerance belong to the experiments of { $figures }; we have not
+    established why they depart from the model.
+validation-latency-bound =
+    At { $count } further points, too few clients run to saturate a link, so their latency sets the
+    throughput. Of these, { $agreeing } are within { $tolerance } % of the predicted throughput; the
+    median reaches { $median } % of it, and the range is { $lowest } % to { $highest } %. The model
+    omits the processing and the sync of each operation. It therefore predicts such a latency only
+    where the network dominates, and does not apply to small values on fast links.
+validation-model-limits =
+    Predictions include headers and expected cache misses, and so lie below the drawn bounds. As
+    network-bound points have a busy link by definition, they mainly test the model's count of
+    bytes. The model says nothing about points that the CPU or the disk limits.
+validation-outside = Outside evidence
+validation-no-kernel-links =
+    This run does not compare our network emulator with the traffic shaping of Linux.
+validation-no-other-stores =
+    This chapter measures no other store, so it does not show that other implementations gain as
+    much.
+validation-papers = Published speedups
+validation-craft =
+    For five nodes and three data shards, the authors of CRaft{ $citation } report { $published }x
+    the write throughput of Raft at 550 Mbit/s. With that code, our median speedup over five-way
+    replication at the network-bound points is { $ratio }x.
+validation-rs-paxos =
+    RS-Paxos{ $citation } reports up to { $published }x. Both papers used other hardware and other
+    implementations, so only the magnitudes are comparable.
+
+## The summary, with a row for each situation
+
+summary-title = Summary
+summary-see-table = Table { $table } names the best of the measured systems in each situation.
+summary-scope =
+    Each row holds for the conditions of its figure and for its one goal, and compares only the
+    systems in that figure.
+summary-table-title = Which system to choose
+summary-table-caption =
+    A system is clearly behind if it trails by more than 5 % with disjoint intervals, or by more
+    than 10 % in single trials (*). The choice lists the best system and those that are not
+    clearly behind it. The runner-up is the best of the rest; others may tie with it.
+summary-column-situation = Situation and goal
+summary-column-choice = Choice
+summary-column-result = Result
+summary-column-runner-up = Runner-up
+summary-single-trial = { $value }*
+summary-single-trials = Some of these numbers are from single trials, as the captions of their figures say.
+summary-no-choice =
+    The situation '{ $situation }' has no recommendation: its panel and its 'at' must select one
+    point each of two or more systems.
+summary-runner-up = { $system }: { $value }
+summary-no-runner-up = none clearly behind
+summary-choice = { $choice }, with { $result }
+summary-in-supplement = suppl.
+
 ## Threats to validity. Each paragraph has a title, which is followed by its sentences. A list of figures
 ## is one of the first two entries.
 
@@ -169,7 +306,9 @@ threats-shared = All nodes and clients shared { $machine }, so they competed for
     disk.
 threats-partly-shared = All nodes and clients shared { $machine } in { $figures }, so they competed for
     its processor and its disk.
-threats-separate-machines = Results that the network does not limit may differ on separate machines.
+threats-separate-machines =
+    Results that the network does not limit may differ on separate machines; a shared disk favours
+    the system that stores fewer bytes.
 threats-emulation = Emulation and simulation
 # $conditions is a list of the following three entries.
 threats-emulated = We emulate { $conditions }. Emulated links have neither switches nor competing traffic.
@@ -183,7 +322,8 @@ threats-simulated = The points in { $figures } are simulated.
 threats-partly-simulated = Some points in { $figures } are simulated, and are marked as such.
 threats-not-simulated = No point is simulated.
 threats-bottlenecks = Bottlenecks
-threats-cpu-bound = The CPU is the bottleneck at { $points }. These results depend on the processor, and
+threats-cpu-bound =
+    The CPU or the disk is the bottleneck at { $points }. These results depend on the machine, and
     do not show what the network allows.
 threats-window-bound = The congestion control of DistKV is the bottleneck at { $points }. Another
     implementation of the same protocol may be faster there.
@@ -213,11 +353,13 @@ threats-precision = Precision
 threats-trials = Each point rests on { $trials }.
 threats-no-intervals = That is too few for confidence intervals.
 threats-median-interval = The median 95 % confidence interval is { $margin }.
-threats-intervals = Table { $table } gives the median 95 % confidence interval of each figure. The largest
-    median is that of Figure { $figure }, at { $margin }.
-threats-wide-intervals = Small differences should not be interpreted where it exceeds { $margin }: in
-    { $figures }.
-threats-too-few-trials = There are too few trials for intervals in { $figures }.
+threats-intervals =
+    We rate each figure by the median of its 95 % confidence intervals; single points can have
+    wider ones. The least precise is Figure { $figure }, at { $margin }.
+threats-wide-intervals = Small differences should not be interpreted where the median exceeds
+    { $margin }: in { $figures }.
+threats-too-few-trials =
+    There are too few trials for intervals in { $figures }, so small differences there may be noise.
 
 ## The table of the precision of the figures
 
@@ -285,15 +427,16 @@ break-even-earlier-lead = { $system } { $operation ->
         [write] writes
         [read] reads
        *[other] responds
-    } faster than { $baseline } at every measured point from { $size } upwards, and already from
-    { $least_size } at { $bandwidth }.
-break-even-interpolated = Interpolated between the measured points, { $system } and { $baseline } break
-    even { $places }, and { $advantage }; the confidence intervals only place the crossing between
-    { $low } and { $high }.
+    } faster than { $baseline } at every measured point from { $size } upwards, and from
+    { $least_size } at the lowest bandwidth, { $bandwidth }.
+break-even-interpolated =
+    The fit does not locate the crossing. Interpolated between the measured points, { $system } and
+    { $baseline } break even roughly { $places }, and { $advantage }. There, the confidence
+    intervals only place the crossing between { $low } and { $high }.
 break-even-fitted = By the fitted model, { $system } and { $baseline } break even { $places }, and
     { $advantage }.
-break-even-of-thesis = Fitted to the measurements of { $thesis }, the model breaks even { $places }, and
-    { $advantage }.
+break-even-of-thesis = Fitted to the measurements of { $thesis }, the same model breaks even { $places }.
+    In that model, { $advantage }.
 # The places in these sentences are a list of this entry or of the next.
 break-even-at-size = at { $size } with { $bandwidth }
 break-even-at-bandwidth = at { $bandwidth } for { $size }
@@ -318,6 +461,26 @@ break-even-lower-bandwidths = { $system } { $operation ->
         [read] reads
        *[other] responds
     } faster at lower bandwidths
+# $intervals is a list of ranges, and of the next four entries.
+break-even-intervals = { $count ->
+    [1] The 95 % confidence interval of this point is { $intervals }.
+   *[other] The 95 % confidence intervals of these points are { $intervals }.
+}
+break-even-interval-narrow = close to { $value }
+break-even-interval-from = { $low } and above
+break-even-interval-up-to = up to { $high }
+break-even-interval-open = unbounded
+break-even-losses = { $baseline } is clearly faster at { $count } of the { $total } points, with values of
+    at most { $size }, and the latency of { $system } is then at most { $percent } % higher.
+break-even-contradicted =
+    At { $count } of the { $total } points with a clear difference, the fit names the other system.
+    There, the measurement counts.
+break-even-fit-too-high =
+    At { $bandwidth }, the fit is too high at every point, by up to { $percent } %, so it should not
+    be used there.
+break-even-fit-too-low =
+    At { $bandwidth }, the fit is too low at every point, by up to { $percent } %, so it should not
+    be used there.
 break-even-largest-loss = Where { $system } is clearly slower, its latency is at most { $percent } % higher.
 break-even-no-clear-point = No single point has a clear difference.
 break-even-never-clearly-faster = No single point shows { $system } as clearly faster.
@@ -346,7 +509,7 @@ break-even-fits-agree = The coefficients of both studies agree within their inte
 break-even-fits-differ = The fits differ most for { $system }, whose { $term } is { $theirs } in
     { $thesis } and { $ours } here.
 break-even-fits-differ-twice = The fits differ most for { $system }, whose { $term } is { $theirs } in
-    { $thesis } and { $ours } here, and whose { $other_term } is { $other_theirs } against { $other_ours }.
+    { $thesis } and { $ours } here. Its { $other_term } is { $other_theirs } against { $other_ours }.
 # The terms of the model.
 break-even-fixed-latency = fixed latency
 break-even-time-per-byte = time per byte
@@ -378,7 +541,7 @@ break-even-error = error (%)
 break-even-left-out-error = left-out error (%)
 break-even-points = points
 break-even-model-note = The model is { $formula }, fitted by least squares on relative errors; ± gives
-    95 % confidence intervals. Errors are mean relative errors, and the left-out error predicts each point
+    95 % confidence intervals. R² refers to these errors too. Errors are mean relative errors, and the left-out error predicts each point
     from all others.
 # $tallies is a list of one of the next two entries.
 break-even-agreement-note = Where one system is clearly faster, the fitted difference has the same sign at

@@ -164,6 +164,8 @@ slow-disk-catch-2-level = The default policy, Hybrid, then ties with replication
 slow-disk-catch-2-otherwise = The default policy, Hybrid, then has { $ratio }x the write throughput of replication.
 slow-disk-throughput-figure = Write throughput with slow disks
 slow-disk-throughput-figure-x-label = added sync latency
+slow-disk-situation =
+    Highest write throughput with { $value_bytes } values if one disk is 10 ms slower
 slow-disk-none = none
 slow-disk-one-disk = 10 ms on one disk
 slow-disk-some-syncs = 10 ms on 1 % of syncs

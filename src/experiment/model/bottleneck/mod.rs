@@ -58,6 +58,9 @@ pub enum Bottleneck {
 }
 
 impl Bottleneck {
+    /// Those that are the CPU or the disk, and no link.
+    pub const OF_MACHINE: [Self; 3] = [Self::Cpu, Self::Disk, Self::CpuAndDisk];
+
     /// Returns the bottleneck of a trial; None unless it has served a load without faults, and has
     /// counted its resources.
     pub fn of(result: &TrialResult) -> Option<Self> {

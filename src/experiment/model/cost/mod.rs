@@ -22,10 +22,12 @@ mod spread;
 mod tests;
 mod traffic;
 mod wire;
+mod write;
 
 pub use cpu::cpu_ops_per_s;
 pub use prediction::Prediction;
 pub use traffic::NodeTraffic;
+pub use write::WriteCost;
 
 use super::trial::Parameters;
 use super::trial::sites::Distances;

@@ -5,7 +5,7 @@ use super::mix::Mix;
 use distkv_bench::nearest_count;
 use distkv_core::config::{EpochConfig, NamedPolicy, Quorums};
 use distkv_core::paxos::planned_assignment;
-use distkv_core::types::{Epoch, NodeSet};
+use distkv_core::types::{Code, Epoch, NodeSet};
 
 /// How a value is spread. A built-in policy may send more than this, but never less.
 #[derive(Clone, Copy, Debug)]
@@ -96,13 +96,20 @@ impl Parameters {
         quorums.nodes.checked_sub(quorums.prepare)
     }
 
+    /// The replication that survives as many disk failures as the trial's erasure code; None if that
+    /// would need all nodes.
+    pub fn equally_durable_copies(&self) -> Option<Code> {
+        let code = self.parsed_code().ok().filter(|code| code.k() > 1)?;
+        format!("1+{}", code.n() - code.k()).parse().ok()
+    }
+
     /// True if followers pass the values on, so that the leader sends each once.
     pub fn is_relayed(&self) -> bool {
         self.policy.parse().is_ok_and(NamedPolicy::is_relayed)
     }
 
     /// True if the policy chooses the number of shards by what it measures.
-    pub(crate) fn adapts_shards(&self) -> bool {
+    pub fn adapts_shards(&self) -> bool {
         self.policy.parse().is_ok_and(|policy: NamedPolicy| policy.family().is_adaptive())
     }
 

@@ -183,6 +183,28 @@ fn throughput_within(result: &TrialResult, span: &Range<u64>) -> Option<f64> {
     (ms > 0).then(|| count.max(1) as f64 * 1e3 / ms as f64)
 }
 
+/// The sum of those of the quantities with these `names` that `result` has.
+pub(super) fn sum(result: &TrialResult, names: &[&str]) -> Option<f64> {
+    names.iter().filter_map(|name| quantity(result, name)).reduce(|sum, next| sum + next)
+}
+
+pub(super) fn outside_leader_us(result: &TrialResult) -> Option<f64> {
+    use quantity::{
+        STAGE_APPLY_US, STAGE_ENCODE_US, STAGE_QUEUE_US, STAGE_QUORUM_US, STAGE_SYNC_US,
+        STAGE_WIRE_US,
+    };
+    let stages = [
+        STAGE_QUEUE_US,
+        STAGE_ENCODE_US,
+        STAGE_WIRE_US,
+        STAGE_SYNC_US,
+        STAGE_QUORUM_US,
+        STAGE_APPLY_US,
+    ];
+    let of_client = 1e3 * "put_mean".parse::<super::Metric>().ok()?.of(result)?;
+    Some((of_client - sum(result, &stages)?).max(0.0))
+}
+
 /// The mean time to decode a value, divided by the median latency of a read.
 pub(super) fn decode_share(result: &TrialResult) -> Option<f64> {
     let decode_us = quantity(result, quantity::STAGE_DECODE_US)?;

@@ -130,13 +130,21 @@ metrics! {
     /// The mean time from encoding a write until the leader has handed its last shard to the
     /// network.
     "stage_wire_us" as STAGE_WIRE_US, number(has_stages).column(0, "stage_wire_s", 1e6);
-    /// The mean time from encoding a write until the leader's own shards are durable.
+    /// The mean time from encoding a write until the leader's own shards are durable. Time that
+    /// overlaps with `stage_wire_us` counts once, in the stage that ends first.
     "stage_sync_us" as STAGE_SYNC_US, number(has_stages).column(0, "stage_sync_s", 1e6);
     /// The mean time that the leader waits for a quorum after it has sent and synced a write.
     "stage_quorum_us" as STAGE_QUORUM_US, number(has_stages).column(0, "stage_quorum_s", 1e6);
     /// The mean time from the commit of a write until the leader has handed the reply to the
     /// network.
     "stage_apply_us" as STAGE_APPLY_US, number(has_stages).column(0, "stage_apply_s", 1e6);
+    /// The sum of `stage_wire_us` and `stage_quorum_us`, which contains the transmission to a
+    /// quorum. The congestion windows decide how it is divided between the two.
+    "stage_network_us", number(has_stages)
+        .derived(|result| derive::sum(result, &[names::STAGE_WIRE_US, names::STAGE_QUORUM_US]));
+    /// The mean time of a write outside the leader: the latency that its client sees, less all
+    /// stages above.
+    "stage_client_us", number(has_stages).derived(derive::outside_leader_us);
     /// The mean time to decode a value from its shards, over all nodes.
     "stage_decode_us" as STAGE_DECODE_US, number(has_load).column(0, "stage_decode_s", 1e6);
     /// The time from killing the leader until a node first reports that it leads with a higher

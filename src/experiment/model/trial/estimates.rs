@@ -2,6 +2,7 @@
 
 use super::store::KEPT_BYTES;
 use super::{Parameters, StoreKind, TrialKind, TrialTarget};
+use crate::model::cost::{Prediction, cpu_ops_per_s};
 use crate::model::curve::QUEUED_ROUND;
 use std::time::Duration;
 
@@ -27,6 +28,23 @@ impl Parameters {
         #[expect(clippy::cast_possible_truncation, clippy::cast_sign_loss, reason = "saturates")]
         let bytes = (data + segments) as u64;
         bytes.saturating_add(osds)
+    }
+
+    /// Roughly the bytes that all nodes write to disk in the trial, if they share so many `cores`.
+    pub fn written_bytes(&self, cores: usize) -> f64 {
+        if !self.uses_disk() {
+            return 0.0;
+        }
+        let of_value = self.stored_record_bytes() / self.records.max(1) as f64;
+        let loaded = self.records as f64 * f64::from(1 + self.overwrite_rounds);
+        let limits = [
+            Prediction::new(self).and_then(|prediction| prediction.ops_per_s),
+            cpu_ops_per_s(self, cores),
+        ];
+        let ops_per_s = limits.into_iter().flatten().reduce(f64::min).unwrap_or(SMALL_PUTS_PER_S);
+        let seconds = self.estimated_time().saturating_sub(self.start_time()).as_secs_f64();
+        let timed = if self.duration_ms > 0 && self.overwrite_rounds == 0 { seconds } else { 0.0 };
+        (loaded + timed * ops_per_s * self.put_share()) * of_value
     }
 
     /// The bytes of the loaded records on all nodes together.

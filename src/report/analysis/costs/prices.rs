@@ -24,6 +24,11 @@ pub struct Prices {
 }
 
 impl Prices {
+    /// Their source, in the language of the catalogue if they are the built-in ones.
+    pub(crate) fn source_text(&self) -> String {
+        distkv_experiment::language::translated("prices-source", &[], &self.source)
+    }
+
     /// Returns the prices that are built into the binary.
     pub fn built_in() -> Result<Self, ClaimsFileError> {
         Self::parse("experiments/claims/prices.toml", BUILT_IN_PRICES)

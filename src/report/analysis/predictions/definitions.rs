@@ -170,6 +170,7 @@ fn parse(text: &str) -> Result<Claims, ParseError> {
         }
         // Stored predictions are English, whatever the language of the report.
         let english = |answer: String| in_english(|| resolve(&answer)).replace("{ratio}", "{}");
+        claim.claim = in_english(|| resolve(&claim.claim));
         claim.answer = claim.answer.take().map(english);
         if claim.answer.as_ref().is_some_and(|answer| !answer.contains("{}")) {
             return Err(ParseError::NoPlaceholder { name: claim.name.clone() });

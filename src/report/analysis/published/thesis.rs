@@ -17,6 +17,9 @@ pub struct Reproduction {
     pub tested: Vec<TestedFinding>,
     /// The latencies of our large writes on slow links, over their calculated bounds.
     pub over_bound: Vec<f64>,
+    /// The largest write on the fastest link, if its latencies in the thesis are far above what the
+    /// link explains, and more so with erasure coding.
+    pub processing: Option<Sample>,
 }
 
 /// What the thesis has found.
@@ -46,13 +49,13 @@ pub enum Reproduced {
 }
 
 /// The mean latencies of both systems at one bandwidth and value size.
-#[derive(Clone, Copy)]
-struct Sample {
-    rate_mbit: f64,
-    is_large: bool,
-    ours: Latencies,
-    theirs: Latencies,
-    bounds: Latencies,
+#[derive(Clone, Copy, Debug)]
+pub struct Sample {
+    pub rate_mbit: f64,
+    pub value_bytes: f64,
+    pub ours: Latencies,
+    pub theirs: Latencies,
+    pub bounds: Latencies,
 }
 
 impl Reproduction {
@@ -61,7 +64,7 @@ impl Reproduction {
         let writes = operation_samples(figures, points, PUT)?;
         let reads = operation_samples(figures, points, GET).unwrap_or_default();
         let (large, small): (Vec<Sample>, Vec<Sample>) =
-            writes.into_iter().partition(|sample| sample.is_large);
+            writes.into_iter().partition(|sample| sample.value_bytes >= LARGE_BYTES);
         let mut over_bound = Vec::new();
         for Sample { ours, bounds, .. } in at_rates(&large, 1.0..=70.0) {
             over_bound.push(ours.coded / bounds.coded);
@@ -79,7 +82,11 @@ impl Reproduction {
             ),
             TestedFinding::new(Finding::ReplicationReadsFaster, &reads),
         ];
-        Some(Self { tested: tested.into_iter().flatten().collect(), over_bound })
+        let processing =
+            at_rates(&large, 1e4..=1e4).pop().filter(|Sample { theirs, bounds, ours, .. }| {
+                theirs.coded > 10.0 * bounds.coded && theirs.ratio() > 2.0 * ours.ratio()
+            });
+        Some(Self { tested: tested.into_iter().flatten().collect(), over_bound, processing })
     }
 }
 
@@ -129,7 +136,7 @@ impl Sample {
         };
         Some(Self {
             rate_mbit,
-            is_large: value_bytes >= LARGE_BYTES,
+            value_bytes,
             ours: Latencies {
                 coded: coded.estimate(metric)?.value(),
                 replicated: replicated.estimate(metric)?.value(),

@@ -45,8 +45,8 @@ fn the_fits_of_the_thesis_are_those_of_scipy() {
     }
     let [coded, replicated] =
         model.fits().map(|fit| [fit.r_squared, fit.error, fit.left_out_error]);
-    assert_close(&coded, &[0.922192, 0.116241, 0.123863]);
-    assert_close(&replicated, &[0.957016, 0.1259, 0.181461]);
+    assert_close(&coded, &[0.963012, 0.116241, 0.123863]);
+    assert_close(&replicated, &[0.94247, 0.1259, 0.181461]);
     assert_eq!((plot.agreeing_count(), plot.decided_count()), (Some(38), 42));
 }
 

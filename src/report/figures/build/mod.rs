@@ -33,6 +33,7 @@ use serde_json::Value;
 
 pub use estimates::plotted_estimates;
 pub use metric_panels::build as build_metric_panels;
+pub use placeholders::fill as fill_placeholders;
 
 /// All figures of `experiments` for which `table` has points.
 pub fn build_all(

@@ -9,8 +9,9 @@ use crate::figures::{Line, Panel, Place, Plot, Points, Row, XKind, exactly};
 use crate::points::Point;
 use crate::trials::{Note, peak_metric};
 use distkv_experiment::Parameters;
-use distkv_experiment::figure::{FigureKind, FigureSpec};
+use distkv_experiment::figure::{BoundKind, FigureKind, FigureSpec};
 use distkv_experiment::metric::{Metric, Statistic};
+use distkv_experiment::quantity::Unit;
 use distkv_experiment::stats::Estimate;
 
 pub fn build(spec: &FigureSpec, grid: &Grid<'_>, baselines: &Baselines<'_, '_>) -> Content {
@@ -63,8 +64,12 @@ pub fn measured_row(
     let errors = point.trials.iter().map(|trial| metric.slack(trial.result()));
     let y = point.estimate(metric)?.with_slack(errors.fold(0.0, f64::max));
     let baseline = baselines.baseline_of(series, Cell::at(position));
+    // A figure of ratios would show only noise, under the name of a parameter that had no effect.
+    let differs = |baseline: &&Point<'_>| {
+        !spec.adjusted.ratio || !point.parameters().is_equivalent_to(baseline.parameters())
+    };
     Some(Row {
-        ratio: baseline.and_then(|baseline| Ratio::paired(point, baseline, metric)),
+        ratio: baseline.filter(differs).and_then(|baseline| Ratio::paired(point, baseline, metric)),
         notes: notes(spec, point, baseline),
         ..baselines.row(series, Cell::at(position), Place::Point, y)
     })
@@ -130,10 +135,21 @@ fn bounds(
                 Some(baseline) => Some(baseline.first_trial()),
                 None => continue,
             };
-            cases.extend(point.trials.iter().map(|trial| Case { position, x, trial, baseline }));
+            let case = |trial| Case { series, position, x, trial, baseline };
+            cases.extend(point.trials.iter().copied().map(case));
         }
     }
-    let mut found = bounds::bounds(kind, &spec.y, &cases);
+    let mut found = if kind != BoundKind::LinkOfEach {
+        bounds::bounds(kind, &spec.y, &cases)
+    } else if spec.y.unit_kind() == Unit::OperationsPerSecond && !spec.adjusted.ratio {
+        cases.sort_by_key(|case| case.series);
+        let of_series = |own: &[Case<'_>]| {
+            Bound::of_series(own[0].series, &grid.groups[own[0].series].series(), own)
+        };
+        cases.chunk_by(|case, next| case.series == next.series).filter_map(of_series).collect()
+    } else {
+        Vec::new()
+    };
     for bound in &mut found {
         bound.rename(&spec.adjusted);
     }

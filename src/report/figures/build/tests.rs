@@ -254,3 +254,46 @@ fn each_map_has_that_of_the_thesis_beside_it() {
     let percents: Vec<f64> = run.estimates().iter().map(|ratio| (100.0 * ratio).round()).collect();
     assert_eq!(percents, [50.0; 2]);
 }
+
+#[test]
+fn each_series_has_its_own_bound_on_throughput_and_none_on_latency() {
+    let parameters = "axes.policy = ['replicate', 'chain', 'craft']\n\
+        fixed = { rate_mbit = 8, value_bytes = 10000 }";
+    let bounds = |metric: &str| {
+        let block =
+            format!("x = 'nodes'\ny = '{metric}'\nseries = ['policy']\nbound = 'link_of_each'");
+        let figure = Run::new(parameters, &block).figure();
+        let panel = figure.first_panel();
+        let bounds = &panel.points().unwrap().bounds;
+        let above = |row| bounds.iter().filter_map(move |bound| bound.y_above(row));
+        ascending(panel.rows.iter().flat_map(above).map(f64::round))
+    };
+    assert_eq!(bounds("throughput"), [25.0, 75.0, 100.0]);
+    assert!(bounds("put_p50").is_empty());
+}
+
+#[test]
+fn a_figure_of_ratios_has_none_for_a_parameter_that_its_trials_ignore() {
+    let block = "x = 'value_bytes'\ny = 'throughput'\nseries = ['backend']\nratio = true";
+    for (target, count) in [("processes", 1), ("sim", 0)] {
+        let axis = "axes.backend = ['rusty-erasure', 'reed-solomon-simd']";
+        let mut run = Run::new(&format!("{POLICIES}\n{axis}\nfixed.target = '{target}'"), block);
+        run.trials.retain(|trial| trial.parameters().policy == "craft");
+        run.experiments[0].baseline = Some("rusty-erasure".to_owned());
+        let figures = build_all(&run.experiments, &PointTable::new(&run.trials)).unwrap();
+        assert_eq!(figures.len(), count, "{target}");
+    }
+}
+
+#[test]
+fn the_stages_add_up_to_the_latency_of_the_client() {
+    let parts = "['stage_queue_us', 'stage_encode_us', 'stage_sync_us', 'stage_network_us', \
+        'stage_apply_us', 'stage_client_us']";
+    let run = Run::new(POLICIES, &format!("kind = 'stacked'\nx = 'policy'\nparts = {parts}"));
+    let figure = run.figure();
+    let totals =
+        figure.first_panel().stacks().into_iter().map(|stack| stack.total.y.value().round());
+    let means = Run::new(POLICIES, "x = 'policy'\ny = 'put_mean'").figure();
+    let means = means.first_panel().rows.iter().map(|row| (1e3 * row.y.value()).round());
+    assert_eq!(ascending(totals), ascending(means));
+}

@@ -47,6 +47,7 @@ struct Page<'a> {
 /// The first screen of a run with a chapter.
 struct Overview<'a> {
     text: String,
+    recommendations: Option<Table>,
     figure: Option<FigureElement<'a>>,
     /// The drawing that replaces that of the figure on a phone.
     narrow: Option<&'a InlineSvg>,
@@ -107,6 +108,7 @@ fn page(report: &Report<'_>, drawings: &Drawings<'_>, narrow: Option<&InlineSvg>
         .collect();
     let overview = Summary::new(report).map(|summary| Overview {
         text: summary.sentences.join(" "),
+        recommendations: summary.table(),
         figure: Section::new(report, summary.first, drawings).first,
         narrow,
     });

@@ -1,36 +1,39 @@
-//! `evaluation.tex`, which a thesis includes, and the documents `main.tex` and `supplement.tex`.
+//! `evaluation.tex` and `tables.tex`, which a thesis includes, and the documents `main.tex` and
+//! `supplement.tex`.
 
-use super::document::{self, Document, Heading, Paragraph, Part};
+use super::document::{self, Document, Heading, Part, running_head};
 use super::floats::{self, Float, reference};
-use super::{numbers, threats};
+use super::references::{self, BibFile};
+use super::{frame, numbers, paper, threats};
+use crate::figures::FigureError;
 use crate::figures::break_even::BreakEvenPanel;
-use crate::format::marks::{self, Mark};
-use crate::format::wrapped;
 use crate::model::{Chapter, ExperimentReport, Report, Section};
 use crate::render::plot::Theme;
 use crate::text::break_even;
 use crate::text::caption::shared_setup;
-use crate::text::chapter::introduction::Introduction;
-use crate::text::chapter::setup::Setup;
 use crate::text::results::slug;
-use distkv_experiment::atomic_file::{ResultError, write_generated};
+use distkv_experiment::atomic_file::write_generated;
 use distkv_experiment::text;
 use std::path::Path;
 
 /// The names of the files that are written here or by the appendix, without `.tex`.
-pub const FILES: [&str; 5] = ["evaluation", "numbers", "main", "supplement", "appendix"];
-
-const SETUP_LABEL: &str = "distkv-setup";
-/// The number of capitals that fit into the head of a page in the class `book`.
-const RUNNING_HEAD_CHARS: usize = 34;
+pub const FILES: [&str; 6] = ["evaluation", "tables", "numbers", "main", "supplement", "appendix"];
 
 /// Writes the files into `dir`, which has the drawings of all figures. `run` is the name that
 /// qualifies their labels and numbers.
-pub fn write(dir: &Path, run: &str, report: &Report<'_>, theme: &Theme) -> Result<(), ResultError> {
+pub fn write(dir: &Path, run: &str, report: &Report<'_>, theme: &Theme) -> Result<(), FigureError> {
     let chapter = Chapter::new(report);
-    let evaluation = document::body(run, &evaluation(report, &chapter, theme));
+    let (text, tables) = evaluation(report, &chapter, theme);
+    let heading = Some(Heading::new(text!("tables-title"), "distkv-tables"));
+    let paragraphs = vec![vec![text!("tables-introduction")].into()];
+    let appendix = [Part { heading, paragraphs, floats: tables }];
+    let [evaluation, tables] = document::bodies(run, [&text, &appendix]);
     let supplement = document::body(run, &supplement(&chapter, theme));
-    let document = |name, title, body| Document { name, title, body, theme }.to_string();
+    let document = |name, title, body: Option<&str>| {
+        let references =
+            if body.is_none() { references::cited_in(&evaluation) } else { Vec::new() };
+        Document { name, title, body, references, theme }.to_string()
+    };
     // Without sections, `main.tex` is the place from which users copy figures and captions.
     let main = if report.has_sections() { None } else { Some(evaluation.as_str()) };
     for (name, text) in [
@@ -38,20 +41,53 @@ pub fn write(dir: &Path, run: &str, report: &Report<'_>, theme: &Theme) -> Resul
         ("main.tex", &document("main", text!("chapter-title"), main)),
         ("supplement.tex", &document("supplement", text!("supplement-title"), Some(&supplement))),
         ("evaluation.tex", &evaluation),
+        ("references.bib", &BibFile.to_string()),
     ] {
         write_generated(&dir.join(name), text.as_bytes())?;
+    }
+    if report.has_sections() {
+        write_generated(&dir.join("tables.tex"), tables.as_bytes())?;
+        paper::write_diagram(dir, frame::DIAGRAM, &chapter.systems, theme)?;
     }
     Ok(())
 }
 
-fn evaluation(report: &Report<'_>, chapter: &Chapter<'_>, theme: &Theme) -> Vec<Part> {
+/// The text of the evaluation, and the tables of data that a run with sections moves to an appendix.
+fn evaluation(
+    report: &Report<'_>,
+    chapter: &Chapter<'_>,
+    theme: &Theme,
+) -> (Vec<Part>, Vec<Float>) {
     if chapter.sections.is_empty() {
-        return vec![only_text(text!("chapter-without-figures"))];
+        return (vec![only_text(text!("chapter-without-figures"))], Vec::new());
     }
-    let mut parts = vec![opening(chapter)];
-    parts.extend(chapter.sections.iter().map(|part| section(part, theme)));
-    parts.push(threats::section(report, chapter));
-    parts
+    let mut tables = Vec::new();
+    let mut without_tables = |mut part: Part| {
+        if report.has_sections() {
+            tables.extend(part.floats.extract_if(.., |float| float.is_table()));
+        }
+        part
+    };
+    let mut parts = frame::opening(report, chapter);
+    let groups = chapter.sections.chunk_by(|section, next| group(section) == group(next));
+    for (sections, number) in groups.zip(1..) {
+        if let Some(title) = group(&sections[0]) {
+            let heading = Some(Heading::new(title.to_owned(), &format!("distkv-part-{number}")));
+            parts.push(Part { heading, ..Part::default() });
+        }
+        for own in sections {
+            parts.push(without_tables(section(own, theme, report.has_sections())));
+        }
+    }
+    let threats = without_tables(threats::section(report, chapter));
+    parts.extend(frame::closing(report, chapter, threats));
+    (parts, tables)
+}
+
+/// The heading that `section` shares with its neighbours.
+fn group<'a>(section: &Section<'a>) -> Option<&'a str> {
+    let experiment = section.results.experiment;
+    experiment.part.as_deref().filter(|_| experiment.is_section)
 }
 
 fn supplement(chapter: &Chapter<'_>, theme: &Theme) -> Vec<Part> {
@@ -60,7 +96,7 @@ fn supplement(chapter: &Chapter<'_>, theme: &Theme) -> Vec<Part> {
     }
     let figures = chapter.supplement.iter().flat_map(|section| &section.figures);
     let mut parts = vec![only_text(shared_setup(figures.map(|shown| shown.figure)))];
-    parts.extend(chapter.supplement.iter().map(|part| section(part, theme)));
+    parts.extend(chapter.supplement.iter().map(|part| section(part, theme, false)));
     parts
 }
 
@@ -68,46 +104,12 @@ fn only_text(text: String) -> Part {
     Part { paragraphs: vec![vec![text].into()], ..Part::default() }
 }
 
-/// The introduction, with the table of the setup.
-fn opening(chapter: &Chapter<'_>) -> Part {
-    let experiments = || chapter.sections.iter().map(|section| section.results.experiment);
-    let introduction = Introduction {
-        scope: &chapter.scope,
-        usual: &chapter.usual_scope,
-        system: experiments().find_map(|experiment| experiment.system.as_deref()),
-        figures: &chapter.figures(),
-    };
-    let mut paragraphs: Vec<Paragraph> =
-        vec![introduction.opening().into(), introduction.systems().into()];
-    if experiments().any(|experiment| experiment.is_beside_thesis) {
-        let title = Mark::Title.on(&text!("thesis-cited-title"));
-        paragraphs.push(Paragraph {
-            lead: None,
-            sentences: vec![text!("introduction-thesis", thesis = marks::thesis())],
-            footnote: Some(text!("thesis-footnote", title = title)),
-        });
-    }
-    let (table, section) = (reference("tab", SETUP_LABEL), reference("sec", threats::LABEL));
-    paragraphs.push(vec![text!("introduction-outline", table = table, section = section)].into());
-    Part { heading: None, paragraphs, floats: setup_table(chapter) }
-}
-
-fn setup_table(chapter: &Chapter<'_>) -> Vec<Float> {
-    let setup = Setup {
-        environment: &chapter.environment,
-        scope: &chapter.scope,
-        figures: &chapter.figures(),
-        seconds: chapter.sections.iter().map(|section| section.results.seconds).sum(),
-    };
-    let rows: Vec<Vec<String>> =
-        setup.rows().into_iter().map(|(heading, text)| vec![heading, text]).collect();
-    let tabular = floats::wrapped_table(&rows, false, 8);
-    floats::table(SETUP_LABEL, &text!("setup-title"), "", 0.0, vec![tabular])
-}
-
-fn section(section: &Section<'_>, theme: &Theme) -> Part {
+/// A section of the chapter cites its figure beside its first result, and has its table elsewhere.
+fn section(section: &Section<'_>, theme: &Theme, is_in_chapter: bool) -> Part {
     let results = section.results;
-    let mut heading = results.question.unwrap_or_else(|| title(results)).to_owned();
+    let is_below = is_in_chapter && group(section).is_some();
+    let question = results.question.filter(|_| !is_below);
+    let mut heading = question.unwrap_or_else(|| title(results)).to_owned();
     let mut sentences = Vec::new();
     if section.is_continuation {
         heading = text!("supplement-further-figures", title = title(results));
@@ -124,10 +126,22 @@ fn section(section: &Section<'_>, theme: &Theme) -> Part {
     if !section.is_continuation {
         sentences.extend(remarks(section).into_iter().map(str::to_owned));
     }
-    sentences.push(references(section));
+    match sentences.get_mut(results.answer.first_result).filter(|_| is_in_chapter) {
+        Some(result) => {
+            let figure = reference("fig", &section.figures[0].figure.id);
+            let sentence = result.strip_suffix('.').unwrap_or(result);
+            *result = text!("chapter-with-figure", sentence = sentence, figure = figure);
+        }
+        None => sentences.push(references(section)),
+    }
     let short = running_head(title(results));
     Part {
-        heading: Some(Heading { text: heading, short, label: slug(&results.experiment.id) }),
+        heading: Some(Heading {
+            text: heading,
+            short,
+            label: slug(&results.experiment.id),
+            is_below,
+        }),
         paragraphs: vec![sentences.into()],
         floats: section.figures.iter().flat_map(|shown| floats::of_figure(shown, theme)).collect(),
     }
@@ -136,12 +150,6 @@ fn section(section: &Section<'_>, theme: &Theme) -> Part {
 fn title<'a>(results: &ExperimentReport<'a>) -> &'a str {
     let experiment = results.experiment;
     if experiment.title.is_empty() { &experiment.id } else { &experiment.title }
-}
-
-/// As many words of `title` as fit above a page.
-fn running_head(title: &str) -> String {
-    let lines = wrapped(&marks::without_marks(title), RUNNING_HEAD_CHARS);
-    if lines.len() > 1 { format!("{}\u{2026}", lines[0]) } else { lines.concat() }
 }
 
 /// The sentence that refers to the figures and the tables of a section.

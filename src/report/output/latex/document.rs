@@ -2,6 +2,8 @@
 
 use super::Characters;
 use super::floats::{Content, Float};
+use super::references::Reference;
+use crate::format::{marks, wrapped};
 use crate::render::plot::Theme;
 use askama::Template;
 use distkv_experiment::text;
@@ -13,6 +15,9 @@ const TEXT_HEIGHT_CM: f64 = 24.7;
 const MARGIN_CM: f64 = 2.5;
 /// The room that a page has for a caption below the highest figure.
 const CAPTION_HEIGHT_CM: f64 = 5.0;
+
+/// The number of capitals that fit into the head of a page in the class `book`.
+const RUNNING_HEAD_CHARS: usize = 34;
 
 /// A section, or what precedes the first. All its texts are plain.
 #[derive(Default)]
@@ -28,6 +33,8 @@ pub struct Heading {
     pub short: String,
     /// Without `sec:`.
     pub label: String,
+    /// True for a subsection.
+    pub is_below: bool,
 }
 
 #[derive(Default)]
@@ -47,6 +54,8 @@ pub struct Document<'a> {
     pub title: String,
     /// Its [`body`]; None if it includes `evaluation.tex`.
     pub body: Option<&'a str>,
+    /// What it cites. Without references, citations print nothing.
+    pub references: Vec<&'static Reference>,
     pub theme: &'a Theme,
 }
 
@@ -68,14 +77,39 @@ struct Body<'a> {
 
 /// The `parts` of the `run` with this name, and all commands that they need.
 pub fn body(run: &str, parts: &[Part]) -> String {
-    let text = &Parts { parts }.to_string();
-    let hash = BuildHasherDefault::<DefaultHasher>::default().hash_one((run, text));
-    let mut floats = parts.iter().flat_map(|part| &part.floats);
-    let first_figure = floats.find_map(|float| match &float.content {
-        Content::Drawing { id, .. } => Some(id.as_str()),
-        Content::Table { .. } => None,
-    });
-    Body { run, id: format!("distkv-{:08x}", hash >> 32), first_figure, text }.to_string()
+    let [body] = bodies(run, [parts]);
+    body
+}
+
+/// The same for several files, which can refer to each other in a document with further runs.
+pub fn bodies<const N: usize>(run: &str, files: [&[Part]; N]) -> [String; N] {
+    let texts = files.map(|parts| (parts, Parts { parts }.to_string()));
+    let all: Vec<&String> = texts.iter().map(|(_, text)| text).collect();
+    let hash = BuildHasherDefault::<DefaultHasher>::default().hash_one((run, all));
+    texts.each_ref().map(|(parts, text)| {
+        let mut floats = parts.iter().flat_map(|part| &part.floats);
+        let first_figure = floats.find_map(|float| match &float.content {
+            Content::Drawing { id, .. } => Some(id.as_str()),
+            Content::Table { .. } => None,
+        });
+        Body { run, id: format!("distkv-{:08x}", hash >> 32), first_figure, text }.to_string()
+    })
+}
+
+impl Heading {
+    pub fn new(text: String, label: &str) -> Self {
+        Self { short: running_head(&text), text, label: label.to_owned(), is_below: false }
+    }
+
+    pub fn below_another(self) -> Self {
+        Self { is_below: true, ..self }
+    }
+}
+
+/// As many words of `title` as fit above a page.
+pub fn running_head(title: &str) -> String {
+    let lines = wrapped(&marks::without_marks(title), RUNNING_HEAD_CHARS);
+    if lines.len() > 1 { format!("{}\u{2026}", lines[0]) } else { lines.concat() }
 }
 
 impl From<Vec<String>> for Paragraph {
@@ -99,7 +133,8 @@ impl Document<'_> {
 
     /// Those of the words outside of the body.
     fn characters(&self) -> Characters {
-        let words = ["latex-figure", "latex-table", "supplement-prefix"].map(|id| text!(id));
+        let words = ["latex-figure", "latex-table", "latex-references", "supplement-prefix"]
+            .map(|id| text!(id));
         Characters::of(&(words.concat() + &self.title))
     }
 }

@@ -9,7 +9,7 @@ use crate::render::plot::Theme;
 use crate::render::tables::{dagger_note, print_table};
 use crate::text::break_even;
 use askama::Template;
-use distkv_experiment::figure::Width;
+use distkv_experiment::figure;
 use distkv_experiment::text;
 
 /// A drawing is reduced to this share of its width before it spans two columns.
@@ -47,7 +47,17 @@ pub enum Content {
 #[template(path = "rows.tex", syntax = "latex")]
 struct Rows<'a> {
     rows: &'a [Vec<String>],
+    widths: &'a [Width],
     has_headings: bool,
+}
+
+/// The width of a column in em, by the kind of its cells.
+#[derive(Clone, Copy)]
+pub enum Width {
+    Text(f64),
+    Number(f64),
+    /// Text that fills the line.
+    Rest,
 }
 
 /// The number of a figure, table or section, as the value of a placeholder. `kind` begins its label.
@@ -59,7 +69,7 @@ pub fn reference(kind: &str, id: &str) -> String {
 pub fn of_figure(report: &FigureReport<'_>, theme: &Theme) -> Vec<Float> {
     let figure = report.figure;
     let lead = &report.caption.lead;
-    let is_column = figure.style.width == Width::Column;
+    let is_column = figure.style.width == figure::Width::Column;
     let default_width_cm = if is_column { COLUMN_WIDTH_CM } else { TEXT_WIDTH_CM };
     let content = Content::Drawing {
         id: figure.id.clone(),
@@ -73,6 +83,12 @@ pub fn of_figure(report: &FigureReport<'_>, theme: &Theme) -> Vec<Float> {
     caption.extend(dagger_note(figure).map(|note| text!("latex-table-note", note = note)));
     floats.extend(table(&figure.id, lead, &caption.join(" "), layout.width_em(), layout.pages()));
     floats
+}
+
+impl Float {
+    pub const fn is_table(&self) -> bool {
+        matches!(self.content, Content::Table { .. })
+    }
 }
 
 /// A float for each of the `pages` of a table.
@@ -121,11 +137,19 @@ fn data_entry(figure: &Figure) -> &'static str {
     }
 }
 
-/// A table of plain text as wide as the line, whose second column is wrapped. `other_em` is the width
-/// that the other columns have together.
-pub fn wrapped_table(rows: &[Vec<String>], has_headings: bool, other_em: u32) -> String {
-    let further = "r".repeat(rows[0].len() - 2);
-    let columns = &format!("lp{{\\dimexpr\\linewidth-{other_em}em\\relax}}{further}");
-    let rows = Rows { rows, has_headings }.to_string();
+/// A table of plain text, whose cells are wrapped.
+pub fn text_table(rows: &[Vec<String>], widths: &[Width], has_headings: bool) -> String {
+    let fixed = |width: &Width| match *width {
+        Width::Text(em) | Width::Number(em) => Some(em),
+        Width::Rest => None,
+    };
+    // Each column has a margin of less than one em.
+    let others: f64 = widths.iter().map(|width| fixed(width).unwrap_or(0.0) + 1.0).sum();
+    let column = |width| match fixed(width) {
+        Some(em) => format!("p{{{em}em}}"),
+        None => format!("p{{\\dimexpr\\linewidth-{others}em\\relax}}"),
+    };
+    let columns = &widths.iter().map(column).collect::<String>();
+    let rows = Rows { rows, widths, has_headings }.to_string();
     Tabular { columns, rows: rows.trim_end(), is_small: true }.to_string()
 }

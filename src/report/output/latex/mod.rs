@@ -7,10 +7,14 @@ pub mod appendix;
 pub mod chapter;
 mod document;
 mod floats;
+mod frame;
 mod numbers;
 pub mod paper;
+pub mod pdf;
 pub mod prose;
+pub mod references;
 mod threats;
+mod validation;
 
 use askama::Template;
 use std::collections::BTreeSet;

@@ -4,6 +4,7 @@
 use super::chapter;
 use super::document::{self, Document, Paragraph, Part};
 use super::floats;
+use crate::analysis::systems::SystemCost;
 use crate::figures::{Figure, FigureError};
 use crate::model::FigureReport;
 use crate::output::figure_files::{create_dir, latex_table};
@@ -70,6 +71,23 @@ pub fn write_figures<'a>(
     Ok(())
 }
 
+/// Writes the diagram of `systems` into `dir`, as the drawing `id`.
+pub(super) fn write_diagram(
+    dir: &Path,
+    id: &str,
+    systems: &[SystemCost],
+    theme: &Theme,
+) -> Result<(), FigureError> {
+    let mut narrow_theme = theme.clone();
+    narrow_theme.width_cm = Some(NARROW_WIDTH_CM);
+    let draw =
+        |theme: &Theme| theme.draw_systems(systems).map_err(|error| FigureError::draw(id, error));
+    let narrow = if theme.width_cm.is_none() { Some(draw(&narrow_theme)?) } else { None };
+    let name = format!("{id}.pdf");
+    write_generated(&dir.join(&name), &draw(theme)?)?;
+    Ok(write_narrow(&dir.join("narrow"), &name, narrow.as_deref())?)
+}
+
 /// Without a `pdf`, removes that of an earlier drawing, which LaTeX would prefer to the new one.
 fn write_narrow(dir: &Path, name: &str, pdf: Option<&[u8]>) -> Result<(), ResultError> {
     let path = dir.join(name);
@@ -101,8 +119,14 @@ fn main_tex(figures: &[&FigureReport<'_>], theme: &Theme) -> String {
     let floats = figures.iter().flat_map(|report| floats::of_figure(report, theme)).collect();
     let body =
         document::body("figures", &[Part { heading: None, paragraphs: vec![setup], floats }]);
-    Document { name: "main", title: text!("latex-list-title"), body: Some(&body), theme }
-        .to_string()
+    Document {
+        name: "main",
+        title: text!("latex-list-title"),
+        body: Some(&body),
+        references: Vec::new(),
+        theme,
+    }
+    .to_string()
 }
 
 #[cfg(test)]

@@ -26,6 +26,7 @@ pub fn prose(text: &str) -> String {
             Some(Mark::Thesis) => latex.push_str("\\distkvthesis{}"),
             Some(Mark::Code) => latex.extend(["\\texttt{", &command(part), "}"]),
             Some(Mark::Title) => latex.extend(["\\emph{", &words(part), "}"]),
+            Some(Mark::Citation) => latex.extend(["\\distkvcite{", &escape::latex(part), "}"]),
             Some(Mark::Reference) => {
                 if let Some(before) = latex.strip_suffix(' ') {
                     latex = format!("{before}~");

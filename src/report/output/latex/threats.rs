@@ -2,7 +2,7 @@
 //! names the figures to which it applies.
 
 use super::document::{Heading, Paragraph, Part};
-use super::floats::{self, Float, reference};
+use super::floats::{self, Float, Width, reference};
 use crate::analysis::precision::Precision;
 use crate::analysis::scope::Scope;
 use crate::figures::footnote::is_lasting_distortion;
@@ -70,9 +70,8 @@ pub fn section(report: &Report<'_>, chapter: &Chapter<'_>) -> Part {
     let filled = topics.into_iter().filter(|(_, sentences)| !sentences.is_empty());
     let paragraph =
         |(id, sentences)| Paragraph { lead: Some(text!(id)), sentences, footnote: None };
-    let title = text!("threats-title");
     Part {
-        heading: Some(Heading { short: title.clone(), text: title, label: LABEL.to_owned() }),
+        heading: Some(Heading::new(text!("threats-title"), LABEL)),
         paragraphs: filled.map(paragraph).collect(),
         floats: threats.precision_table(),
     }
@@ -149,7 +148,7 @@ impl Threats<'_> {
 
     fn bottlenecks(&self) -> Vec<String> {
         let limits = [
-            ("threats-cpu-bound", self.points_with(is_cpu_bound)),
+            ("threats-cpu-bound", self.points_with(is_machine_bound)),
             ("threats-window-bound", self.points_with(is_window_bound)),
             ("threats-lower-bounds", self.points_with(|point| point.has(Note::LOWER_BOUND))),
         ];
@@ -244,8 +243,7 @@ impl Threats<'_> {
             sentences.push(text!("threats-median-interval", margin = margin));
             return sentences;
         }
-        let (table, figure) = (reference("tab", TABLE_LABEL), widest.reference());
-        sentences.push(text!("threats-intervals", table = table, figure = figure, margin = margin));
+        sentences.push(text!("threats-intervals", figure = widest.reference(), margin = margin));
         let is_wide = |found: &Evidence<'_>| {
             found.precision.median().is_some_and(|share| share > WIDE_MARGIN)
         };
@@ -263,6 +261,13 @@ impl Threats<'_> {
         if !has_intervals || self.figures.len() == 1 {
             return Vec::new();
         }
+        const WIDTHS: [Width; 5] = [
+            Width::Text(3.5),
+            Width::Rest,
+            Width::Number(4.0),
+            Width::Number(4.0),
+            Width::Number(4.0),
+        ];
         let headings = [
             "latex-figure",
             "precision-subject",
@@ -273,7 +278,7 @@ impl Threats<'_> {
         let pages = self.figures.chunks(ROWS_PER_TABLE).map(|figures| {
             let mut rows = vec![headings.map(|id| text!(id)).to_vec()];
             rows.extend(figures.iter().map(Evidence::row));
-            floats::wrapped_table(&rows, true, 19)
+            floats::text_table(&rows, &WIDTHS, true)
         });
         let caption = [text!("precision-trials-note"), text!("precision-note")].join(" ");
         floats::table(TABLE_LABEL, &text!("precision-title"), &caption, 36.0, pages.collect())
@@ -302,9 +307,9 @@ fn is_window_bound(point: &Row) -> bool {
 }
 
 /// False for a point whose links were saturated too.
-fn is_cpu_bound(point: &Row) -> bool {
-    let names_cores = |note: &Note| note.bottleneck() == Some("the cores");
-    let were_cores_full = point.has(Note::PEAK_OF_CORES) || point.notes.iter().any(names_cores);
+fn is_machine_bound(point: &Row) -> bool {
+    let was_full = point.has(Note::PEAK_OF_CORES)
+        || point.notes.iter().any(|note| note.is_machine_bottleneck());
     // Other processes fill the cores too, and have a paragraph of their own.
-    were_cores_full && !point.has(Note::OTHER_PROCESSES)
+    was_full && !point.has(Note::OTHER_PROCESSES)
 }

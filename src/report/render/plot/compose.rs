@@ -66,7 +66,9 @@ fn legend(figure: &Figure, subplots: &[Subplot<'_>]) -> Vec<LegendEntry> {
 /// Gives one of several panels its title, and removes from its axes what that title states.
 fn label_subplot(subplot: &mut Subplot<'_>, figure: &Figure, panel: &Panel, letter: char) {
     let title = wording::panel_title(figure, panel);
-    subplot.title = Some(text!("panel-title", letter = letter.to_string(), title = title));
+    let has_title = !title.is_empty() || figure.panels.len() > 1;
+    subplot.title =
+        has_title.then(|| text!("panel-title", letter = letter.to_string(), title = title));
     if figure.style.ratio && figure.has_several_baselines() {
         subplot.y.label = figure.y_quantity().name;
     }

@@ -215,10 +215,13 @@ fn styled_series<'a>(figure: &'a Figure, panel: &'a Panel, theme: &Theme) -> Vec
 /// Adds the new bounds of `panel` to `figure_bounds`, and returns the indices of all its bounds.
 fn merge_bounds<'a>(figure_bounds: &mut Vec<&'a str>, panel: &'a Panel) -> Vec<usize> {
     let Some(points) = panel.points() else { return Vec::new() };
-    let names = points.bounds.iter().map(|bound| bound.name.as_str());
-    let new_names: Vec<&str> = names.clone().filter(|name| !figure_bounds.contains(name)).collect();
-    figure_bounds.extend(new_names);
-    names.filter_map(|name| figure_bounds.iter().position(|known| *known == name)).collect()
+    for bound in points.bounds.iter().filter(|bound| bound.series.is_none()) {
+        if !figure_bounds.contains(&bound.name.as_str()) {
+            figure_bounds.push(&bound.name);
+        }
+    }
+    let index = |name: &str| figure_bounds.iter().position(|known| *known == name).unwrap_or(0);
+    points.bounds.iter().map(|bound| index(&bound.name)).collect()
 }
 
 #[cfg(test)]

@@ -39,6 +39,11 @@ pub(super) fn draw_bound(canvas: &mut Canvas, path: &[Position], index: usize) {
     canvas.line(path, BOUND_DASHES[index % BOUND_DASHES.len()], BLACK.stroke_width(9));
 }
 
+/// Draws the bound of a single series.
+pub(super) fn draw_own_bound(canvas: &mut Canvas, path: &[Position], colour: RGBColor) {
+    canvas.line(path, Dash::Dashed { length: 14, gap: 14 }, colour.stroke_width(11));
+}
+
 pub(super) fn draw_marker(canvas: &mut Canvas, centre: Position, style: SeriesStyle, fill: Fill) {
     draw_scaled_marker(canvas, centre, style, fill, 100);
 }

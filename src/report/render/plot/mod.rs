@@ -8,6 +8,7 @@
 mod canvas;
 mod compose;
 mod context;
+mod diagram;
 mod error;
 mod kinds;
 mod marks;

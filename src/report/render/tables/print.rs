@@ -201,7 +201,7 @@ fn insert_point(cells: &mut Pivot, panel: &Panel, row: &Row, labels: &[String], 
     let text = format!("{}{}{mark}", row.bounded().sign(), estimate_text(&row.y));
     cells.insert(labels.to_vec(), column, value(text));
     for bound in panel.points().into_iter().flat_map(|points| &points.bounds) {
-        if let Some(y) = bound.y_at(row.position) {
+        if let Some(y) = bound.y_above(row) {
             cells.insert(labels.to_vec(), &bound.name, value(number_text(y)));
         }
     }
@@ -357,7 +357,9 @@ mod tests {
 
     #[test]
     fn series_without_common_categories_are_groups_of_rows() {
-        let (_, figures) = built_in(&["chapter-storage"]);
+        let (_, mut figures) = built_in(&["chapter-storage"]);
+        figures[0].panels.truncate(1);
+        figures[0].split = None;
         let rows = print_table(&figures[0]).table.rows;
         let groups: Vec<String> = rows.iter().map(|row| row[0].text()).collect();
         assert_eq!(groups, [vec!["Replication"; 3], vec!["Erasure coding"; 6]].concat());

@@ -4,18 +4,24 @@ use super::Draft;
 use super::sweep::SENTENCES_MAX;
 use crate::figures::Figure;
 use crate::figures::break_even::BreakEvenPanel;
-use crate::text::break_even::{comparison_of_fits, location, notes, thesis_location, wide_table};
+use crate::text::break_even::{
+    comparison_of_fits, location, misfits, notes, thesis_location, wide_table,
+};
 use distkv_experiment::text;
 
-/// Where the systems break even, here and in the thesis; None unless `figure` shows that.
-pub fn answer(figure: &Figure) -> Option<Draft> {
+/// Where the systems break even, here and in the thesis; None unless `figure` shows that. A
+/// section also says where the fit and the measurements disagree.
+pub fn answer(figure: &Figure, is_section: bool) -> Option<Draft> {
     let (published, ours): (Vec<_>, Vec<_>) =
         BreakEvenPanel::all(figure).into_iter().partition(|panel| panel.panel.is_published());
     let first = *ours.first()?;
     let mut sentences = locations(figure);
+    if is_section {
+        sentences.extend(misfits(first));
+    }
     if let Some(thesis) = published.first() {
-        let texts = [thesis_location(thesis.plot), comparison_of_fits(first, thesis.plot)];
-        sentences.extend(texts.into_iter().flatten());
+        sentences.extend(thesis_location(thesis.plot).into_iter().flatten());
+        sentences.extend(comparison_of_fits(first, thesis.plot));
     }
     Some(Draft { sentences, table: wide_table(figure), notes: notes(figure), ..Draft::default() })
 }
@@ -39,17 +45,17 @@ mod tests {
 
     #[test]
     fn an_interpolated_location_begins_with_a_sentence_that_can_stand_alone() {
-        let draft = answer(&figure(GRID, scattered)).unwrap();
+        let draft = answer(&figure(GRID, scattered), false).unwrap();
         let [first, second, _] = &draft.sentences[..] else { panic!("{:?}", draft.sentences) };
-        assert!(first.ends_with("from 256 B at 10 Mbit/s."), "{first}");
-        assert!(second.starts_with("Interpolated"), "{second}");
+        assert!(first.ends_with("from 256 B at the lowest bandwidth, 10 Mbit/s."), "{first}");
+        assert!(second.contains("Interpolated"), "{second}");
     }
 
     #[test]
     fn wording() {
         let with = |keys: &str, coded_ms| figure(keys, coded_takes(coded_ms));
         let thesis = with(&format!("{GRID}\nfixed.code = '2+3'\nfixed.links = 'shared'"), 3.0);
-        let draft = answer(&thesis).unwrap();
+        let draft = answer(&thesis, true).unwrap();
         let mut lines: Vec<String> = draft.sentences;
         lines.extend(draft.table.map(|table| table.plain()));
         lines.extend(draft.notes);

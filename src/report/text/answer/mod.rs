@@ -1,7 +1,8 @@
 //! The answer of an experiment in words: its sentences, at most one caveat, and a small table.
 //!
 //! An answer is either written for its question, or is the sentence of a sweep. The data chooses among
-//! whole sentences and fills their placeholders. They say what was measured, and never why.
+//! whole sentences and fills their placeholders. A sentence that says why depends on a
+//! test of the counters.
 
 mod agreement;
 mod break_even;
@@ -9,7 +10,7 @@ mod named;
 mod phrases;
 mod published;
 mod reliability;
-mod stages;
+mod situations;
 mod sweep;
 mod table;
 mod template;
@@ -22,13 +23,15 @@ use super::faults;
 use super::results::NamedResult;
 use crate::analysis::configurations::Configurations;
 use crate::analysis::figure::FigureAnalysis;
+use crate::figures::Figure;
 use crate::figures::break_even::BreakEvenPanel;
-use crate::figures::{Figure, Plot};
 use crate::format::table::Table;
 use crate::points::Point;
-use distkv_experiment::Experiment;
+use distkv_experiment::{Experiment, text};
 use std::collections::BTreeSet;
 use written::Blocks;
+
+pub use situations::Recommendation;
 
 /// All that an answer is made from.
 #[derive(Clone, Copy)]
@@ -57,6 +60,11 @@ pub struct AnswerText {
     pub notes: Vec<String>,
     /// The note that its trials are simulated or single, which goes with any excerpt of it.
     pub provenance: Option<String>,
+    /// What the summary of a chapter says about it.
+    pub headline: Vec<String>,
+    pub recommendations: Vec<Recommendation>,
+    /// The index of the first of `sentences` that is about the measurements.
+    pub first_result: usize,
     printed: Vec<String>,
 }
 
@@ -101,6 +109,9 @@ pub fn answer(evidence: Evidence<'_>) -> AnswerText {
         if written.is_some() || !blocks.has_answers() { blocks.caveat() } else { None };
     let Draft { mut sentences, caveat, advice, table, terminal_table, mut notes, printed_notes } =
         written.unwrap_or_else(|| sweep::answer(evidence));
+    let headline = blocks.summary().unwrap_or_else(|| sentences.iter().take(1).cloned().collect());
+    let first_result = usize::from(experiment.introduction.is_some());
+    sentences.splice(0..0, experiment.introduction.clone());
     sentences.extend(blocks.findings());
     if let Some((configurations, _)) = configurations
         && experiment.is_sweep()
@@ -115,16 +126,33 @@ pub fn answer(evidence: Evidence<'_>) -> AnswerText {
     sentences.retain(|sentence| seen.insert(sentence.clone()));
 
     let limits = reliability::limits(main, points, configurations.is_some());
+    // The caption of a section's figure says that already.
+    let single_trials = experiment.is_section.then(|| text!("limit-single-trials"));
     let facts = limits.iter().map(|limit| limit.fact.clone());
+    let facts = facts.filter(|fact| Some(fact) != single_trials.as_ref());
     let printed = sentences.iter().cloned().chain(printed_notes).chain(facts).collect();
     sentences.extend(advice);
     notes.extend(limits.iter().map(reliability::Limit::with_advice));
     notes.extend(blocks.unknown_system(evidence));
+    let (recommendations, problems) = situations::recommendations(evidence);
+    notes.extend(problems);
     notes.extend(experiment.remark.clone());
     // The answer itself covers the main figure.
     notes.extend(figures[1..].iter().flat_map(|analysis| break_even::locations(analysis.figure)));
     let provenance = reliability::provenance(main).map(|limit| limit.fact);
-    AnswerText { sentences, has_caveat, results, table, terminal_table, notes, provenance, printed }
+    AnswerText {
+        sentences,
+        has_caveat,
+        results,
+        table,
+        terminal_table,
+        notes,
+        provenance,
+        headline,
+        recommendations,
+        first_result,
+        printed,
+    }
 }
 
 /// The answer that is written for the question of the experiment; None if it has none, or if the run
@@ -133,15 +161,12 @@ fn written_answer(evidence: Evidence<'_>, blocks: &Blocks<'_>) -> Option<Draft> 
     let figures: Vec<&Figure> = evidence.figures.iter().map(|analysis| analysis.figure).collect();
     let main = figures[0];
     match *evidence.experiment {
-        _ if !BreakEvenPanel::all(main).is_empty() => break_even::answer(main),
+        _ if !BreakEvenPanel::all(main).is_empty() => {
+            break_even::answer(main, evidence.experiment.is_section)
+        }
         Experiment { is_beside_thesis: true, .. } => published::thesis(&figures, evidence.points),
         Experiment { is_beside_flexraft: true, .. } => published::flexraft(&figures),
         Experiment { tolerance: Some(tolerance), .. } => agreement::answer(&figures, tolerance),
-        Experiment { is_section: true, .. }
-            if !blocks.has_answers() && matches!(main.first_panel().plot, Plot::Stacked(_)) =>
-        {
-            Some(stages::answer(evidence.figures[0]))
-        }
         _ => blocks.answer(),
     }
 }

@@ -12,7 +12,7 @@ const RESULTS: [&str; 9] =
 
 /// Of several blocks with one name, the first that the run has measured counts.
 pub fn results(blocks: &Blocks<'_>) -> Vec<NamedResult> {
-    let mut by_name: BTreeMap<&str, Option<Placeholders<'_>>> = BTreeMap::new();
+    let mut by_name: BTreeMap<&str, Option<Placeholders<'_, '_>>> = BTreeMap::new();
     for block in blocks.all() {
         if let Some(name) = &block.wording.name {
             let known = by_name.entry(name).or_default();
@@ -34,7 +34,7 @@ pub fn results(blocks: &Blocks<'_>) -> Vec<NamedResult> {
 }
 
 /// Unlike `{ratio}`, it includes the points that the series does not win.
-fn whole_range(Placeholders { comparison, .. }: Placeholders<'_>) -> String {
+fn whole_range(Placeholders { comparison, .. }: Placeholders<'_, '_>) -> String {
     let ends = [comparison.lowest(), comparison.highest()];
     let [lowest, highest] = ends.map(|point| phrases::ratios(&[point], Sign::Times));
     phrases::range(lowest, highest)

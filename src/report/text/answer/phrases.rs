@@ -2,8 +2,12 @@
 
 use crate::analysis::comparison::Outcome;
 use crate::analysis::dataset::{Condition, Dataset, Measure};
+use crate::analysis::quantities::Amount;
 use crate::figures::Plot;
-use crate::format::{Bounded, amount_text, factor_text, listed, number_text};
+use crate::format::{
+    Bounded, alternatives, amount_text, factor_text, fixed_text, listed, number_text,
+    whole_or_number_text,
+};
 use crate::names::{condition_text, event_phrase, given_text, parameter_text};
 use distkv_core::types::Code;
 use distkv_experiment::figure::PERCENTILE;
@@ -11,6 +15,7 @@ use distkv_experiment::language::decimal;
 use distkv_experiment::quantity::Unit;
 use distkv_experiment::text;
 use serde_json::Value;
+use std::collections::BTreeSet;
 
 /// What follows the number of a factor.
 #[derive(Clone, Copy)]
@@ -53,6 +58,33 @@ pub fn ratios(outcomes: &[&Outcome], sign: Sign) -> String {
     let are_all = |bounded| outcomes.iter().all(|outcome| outcome.ratio.bounded == bounded);
     let values: Vec<f64> = outcomes.iter().map(|outcome| outcome.ratio.value()).collect();
     factors(&values, Bounded::new(are_all(Bounded::AtLeast), are_all(Bounded::AtMost)), sign)
+}
+
+/// The range of some numbers, or the list of some terms; None if there are none.
+pub fn amounts(amounts: &[Amount], sign: Sign) -> Option<String> {
+    let text = |amount: &Amount| match *amount {
+        Amount::Number(ratio, Unit::Times) => sign.after(factor_text(ratio)),
+        Amount::Number(number, Unit::Count | Unit::PerByte) => whole_or_number_text(number),
+        Amount::Number(share, Unit::Share) => {
+            text!("amount", number = fixed_text(100.0 * share, 0), unit = Unit::Percent.symbol())
+        }
+        Amount::Number(percent, Unit::PercentOfBytes) => amount_text(percent, Unit::Percent),
+        Amount::Number(millis, Unit::Milliseconds) if millis < 1.0 => {
+            amount_text(1e3 * millis, Unit::Microseconds)
+        }
+        Amount::Number(number, unit) => amount_text(number, unit),
+        Amount::Parameter(ref key, ref value) => parameter_text(key, value),
+        Amount::Term(ref term) => term.clone(),
+    };
+    let by_number = |left: &&Amount, right: &&Amount| {
+        left.number().unwrap_or(0.0).total_cmp(&right.number().unwrap_or(0.0))
+    };
+    let (least, greatest) = (amounts.iter().min_by(by_number)?, amounts.iter().max_by(by_number)?);
+    if least.number().is_some() {
+        return Some(range(text(least), text(greatest)));
+    }
+    let terms: BTreeSet<String> = amounts.iter().map(text).collect();
+    Some(alternatives(&Vec::from_iter(terms)))
 }
 
 /// What the values of a dataset are, without an article or a unit.

@@ -3,11 +3,15 @@
 use super::Draft;
 use super::phrases::{self, Sign};
 use crate::analysis::published::flexraft::{Fit, Fits};
-use crate::analysis::published::thesis::{Finding, Reproduced, Reproduction, TestedFinding};
+use crate::analysis::published::thesis::{
+    Finding, Reproduced, Reproduction, Sample, TestedFinding,
+};
 use crate::figures::Figure;
 use crate::format::table::{Field, Table};
-use crate::format::{Bounded, listed, marks, ratio_number};
+use crate::format::{Bounded, amount_text, listed, marks, ratio_number};
+use crate::names::{rate_text, size_text};
 use crate::points::Point;
+use distkv_experiment::quantity::Unit;
 use distkv_experiment::text;
 
 /// Up to this error, our ratios agree with those of the FlexRaft paper.
@@ -15,7 +19,7 @@ const AGREEING_PERCENT_MAX: f64 = 10.0;
 
 /// Which findings of the thesis we reproduce; None if the run has tested none.
 pub(super) fn thesis(figures: &[&Figure], points: &[&Point<'_>]) -> Option<Draft> {
-    let Reproduction { tested, over_bound } = Reproduction::new(figures, points)?;
+    let Reproduction { tested, over_bound, processing } = Reproduction::new(figures, points)?;
     if tested.is_empty() {
         return None;
     }
@@ -24,11 +28,12 @@ pub(super) fn thesis(figures: &[&Figure], points: &[&Point<'_>]) -> Option<Draft
     let findings: Vec<String> = confirmed.iter().map(|test| finding_text(test.finding)).collect();
     let mut sentences = vec![text!(
         "thesis-tally",
+        thesis = marks::thesis(),
         reproduced = confirmed.len(),
         tested = tested.len(),
         findings = listed(&findings),
     )];
-    for test in others {
+    for test in &others {
         let (finding, ratio) = (finding_text(test.finding), range_text(&test.ours, Sign::Times));
         sentences.push(text!(
             "thesis-differs",
@@ -37,6 +42,7 @@ pub(super) fn thesis(figures: &[&Figure], points: &[&Point<'_>]) -> Option<Draft
             ratio = ratio
         ));
     }
+    sentences.extend(processing.filter(|_| !others.is_empty()).map(processing_text));
     let headings = [
         text!("thesis-column-finding", thesis = text!("thesis-name")),
         text!("thesis-column-reproduced"),
@@ -45,7 +51,25 @@ pub(super) fn thesis(figures: &[&Figure], points: &[&Point<'_>]) -> Option<Draft
         text!("thesis-column-its-ratio"),
     ];
     let table = Some(Table::for_people(headings, tested.iter().map(finding_row)));
-    Some(Draft { sentences, table, notes: thesis_notes(&over_bound), ..Draft::default() })
+    let printed_notes = thesis_notes(&over_bound);
+    let notes = [&[text!("thesis-note-ratios")], &printed_notes[..]].concat();
+    Some(Draft { sentences, table, notes, printed_notes, ..Draft::default() })
+}
+
+/// Why the findings differ, from the latencies on a link that hardly delays a write.
+fn processing_text(Sample { rate_mbit, value_bytes, ours, theirs, bounds }: Sample) -> String {
+    let ms = |amount| amount_text(amount, Unit::Milliseconds);
+    text!(
+        "thesis-processing",
+        thesis = marks::thesis(),
+        bandwidth = rate_text(rate_mbit, &[rate_mbit]),
+        size = size_text(value_bytes, &[value_bytes]),
+        bound = ms(bounds.coded),
+        their_coded = ms(theirs.coded),
+        their_replicated = ms(theirs.replicated),
+        our_coded = ms(ours.coded),
+        our_replicated = ms(ours.replicated),
+    )
 }
 
 fn finding_row(test: &TestedFinding) -> Vec<Field> {
@@ -75,12 +99,12 @@ fn finding_text(finding: Finding) -> String {
 }
 
 fn thesis_notes(over_bound: &[f64]) -> Vec<String> {
-    let mut notes =
-        vec![text!("thesis-note-ratios"), text!("thesis-note-responses", thesis = marks::thesis())];
+    let mut notes = Vec::new();
     let ends = [f64::min, f64::max].map(|end| over_bound.iter().copied().reduce(end));
     if let [Some(low), Some(high)] = ends {
         notes.push(text!("thesis-note-bound", low = ratio_number(low), high = ratio_number(high)));
     }
+    notes.push(text!("thesis-note-responses", thesis = marks::thesis()));
     notes
 }
 

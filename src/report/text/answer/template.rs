@@ -3,9 +3,11 @@
 use super::phrases::{self, Sign};
 use crate::analysis::comparison::{Comparison, Outcome};
 use crate::analysis::dataset::{Condition, Dataset};
+use crate::analysis::quantities::Facts;
 use crate::comparisons::Standing;
 use crate::format::{Bounded, capitalised, listed};
 use crate::trials::ParameterList;
+use distkv_experiment::quantities::{PairFact, Quantity};
 use distkv_experiment::text;
 
 /// More points than these are counted instead of listed.
@@ -13,48 +15,50 @@ const LISTED_POINTS_MAX: usize = 3;
 
 /// What the placeholders of one block stand for.
 #[derive(Clone, Copy)]
-pub struct Placeholders<'a> {
+pub struct Placeholders<'a, 'p> {
     pub dataset: &'a Dataset<'a>,
     /// The values that the block selects.
     pub at: &'a ParameterList,
     pub comparison: &'a Comparison,
+    pub facts: &'a Facts<'p>,
 }
 
-impl Placeholders<'_> {
-    /// Returns `template` with its placeholders filled. Any other name in braces stays as it is.
-    pub fn fill(&self, template: &str) -> String {
+impl Placeholders<'_, '_> {
+    /// Returns `template` with its placeholders filled; None if the run lacks one of their numbers.
+    pub fn fill(&self, template: &str) -> Option<String> {
         let mut filled = String::new();
         let mut rest = template;
         while let Some((before, inside)) = rest.split_once('{')
             && let Some((name, after)) = inside.split_once('}')
         {
             filled.push_str(before);
-            rest = after;
-            let mut text = self.text(name, Sign::None).unwrap_or_else(|| format!("{{{name}}}"));
             // The sign of a factor belongs to both ends of a range: "2.5x to 2.9x".
-            if let Some(unsigned) = after.strip_prefix(['x', '\u{d7}'])
-                && let Some(factor) = self.factor(name, Sign::Times)
-            {
-                (text, rest) = (factor, unsigned);
-            }
+            let unsigned = after.strip_prefix(['x', '\u{d7}']).filter(|_| is_factor(name));
+            rest = unsigned.unwrap_or(after);
+            let text =
+                self.text(name, if unsigned.is_some() { Sign::Times } else { Sign::None })?;
             let begins_sentence = filled.is_empty() || filled.ends_with(". ");
             filled.push_str(&if begins_sentence { capitalised(&text) } else { text });
         }
         filled.push_str(rest);
-        match self.noise_remark(template) {
+        Some(match self.noise_remark(template) {
             Some(remark) => format!("{filled} {remark}"),
             None => filled,
-        }
+        })
     }
 
     /// The text of the placeholder `name`, in which `sign` follows each factor.
     pub fn text(&self, name: &str, sign: Sign) -> Option<String> {
         let Self { dataset, comparison, .. } = *self;
-        // A side of the best point is a lower bound if it makes the ratio this `bound`.
-        let value = |value: f64, bound: Bounded| {
-            let bounded = Bounded::new(comparison.best().ratio.bounded == bound, false);
+        let (best, first, last) =
+            (comparison.best(), comparison.outcomes.first()?, comparison.outcomes.last()?);
+        // One side of a point is a lower bound if it makes the ratio this `bound`.
+        let side = |point: &Outcome, value: f64, bound: Bounded| {
+            let bounded = Bounded::new(point.ratio.bounded == bound, false);
             format!("{}{}", bounded.sign(), phrases::value(dataset, value, sign))
         };
+        let value = |point: &Outcome| side(point, point.value, Bounded::AtLeast);
+        let over_value = |point: &Outcome| side(point, point.reference_value, Bounded::AtMost);
         Some(match name {
             "of" => comparison.subject.clone(),
             "over" => comparison.reference.clone(),
@@ -69,9 +73,18 @@ impl Placeholders<'_> {
                 let conditions = &comparison.deciding_points()[0].conditions;
                 phrases::scenario(dataset, conditions.get(..1).unwrap_or_default())
             }
-            "value" => value(comparison.best().value, Bounded::AtLeast),
-            "over_value" => value(comparison.best().reference_value, Bounded::AtMost),
-            _ => self.factor(name, sign)?,
+            "first_at" => self.place(first),
+            "last_at" => self.place(last),
+            "value" => value(best),
+            "first_value" => value(first),
+            "last_value" => value(last),
+            "over_value" => over_value(best),
+            "first_over_value" => over_value(first),
+            "last_over_value" => over_value(last),
+            _ => match self.factor(name, sign) {
+                Some(factor) => factor,
+                None => phrases::amounts(&self.facts.amounts(&Quantity::named(name)?)?, sign)?,
+            },
         })
     }
 
@@ -80,6 +93,9 @@ impl Placeholders<'_> {
         let comparison = self.comparison;
         let points = match name {
             "ratio" => comparison.deciding_points(),
+            "range" => comparison.outcomes.iter().collect(),
+            "first" => vec![comparison.outcomes.first()?],
+            "last" => vec![comparison.outcomes.last()?],
             "best" => vec![comparison.best()],
             "worst" => vec![comparison.worst()],
             "lowest" => vec![comparison.lowest()],
@@ -127,4 +143,14 @@ impl Placeholders<'_> {
         }
         listed(&places)
     }
+}
+
+fn is_factor(name: &str) -> bool {
+    ["ratio", "best", "worst", "lowest", "highest"].contains(&name)
+        || matches!(
+            Quantity::named(name),
+            Some(Quantity::OfPair(
+                PairFact::Range | PairFact::First | PairFact::Last | PairFact::Model
+            ))
+        )
 }

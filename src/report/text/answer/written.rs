@@ -3,10 +3,10 @@
 
 use super::template::Placeholders;
 use super::{Draft, Evidence, table};
-use crate::analysis::comparison::{Comparison, Trend};
+use crate::analysis::comparison::Trend;
 use crate::analysis::dataset::Dataset;
 use crate::analysis::figure::FigureAnalysis;
-use crate::analysis::selection::Selection;
+use crate::analysis::selection::{Selected, Selection};
 use crate::figures::{Figure, ids};
 use crate::format::listed;
 use distkv_experiment::{Experiment, Wording, text};
@@ -25,9 +25,9 @@ pub struct Block<'a> {
     /// None if the run lacks that figure or its panel.
     selection: Option<Selection<'a>>,
     /// None if the run lacks its numbers.
-    comparison: Option<Comparison>,
-    /// True if only its named numbers count.
-    is_silent: bool,
+    selected: Option<Selected<'a>>,
+    /// True if it is written for any setting, so that it may have only one point.
+    is_general: bool,
 }
 
 impl<'a> Blocks<'a> {
@@ -37,29 +37,10 @@ impl<'a> Blocks<'a> {
             return Self::default();
         }
         let resolve = |wording| Block::resolve(wording, evidence);
-        let mut blocks = Self {
+        Self {
             answers: experiment.answers.iter().map(resolve).collect(),
             findings: experiment.findings.iter().map(resolve).collect(),
             caveats: experiment.catches.iter().map(resolve).collect(),
-        };
-        if experiment.is_general_section() {
-            blocks.silence_repetitions();
-        }
-        blocks
-    }
-
-    /// A section has blocks for any setting. In a small one, some of them make the same comparison,
-    /// or would quote the range of a single point.
-    fn silence_repetitions(&mut self) {
-        let mut said = Vec::new();
-        for block in self.answers.iter_mut().chain(&mut self.findings) {
-            let Some(Placeholders { at, comparison, .. }) = block.placeholders() else { continue };
-            let Some(template) = text_for(block.wording, comparison.trend()) else { continue };
-            let names = [comparison.subject.clone(), comparison.reference.clone()];
-            let topic = (names, at.clone(), &block.wording.panel);
-            let has_no_range = template.contains("{lowest_at}") && comparison.outcomes.len() == 1;
-            block.is_silent = has_no_range || said.contains(&topic);
-            said.push(topic);
         }
     }
 
@@ -83,7 +64,13 @@ impl<'a> Blocks<'a> {
 
     /// The sentences of all findings that apply.
     pub fn findings(&self) -> impl Iterator<Item = String> {
-        self.findings.iter().filter_map(Block::sentence)
+        self.findings.iter().filter(|block| !block.wording.summary).filter_map(Block::sentence)
+    }
+
+    /// The sentences for the summary of the chapter; None if the file has no block for it.
+    pub fn summary(&self) -> Option<Vec<String>> {
+        let blocks: Vec<_> = self.findings.iter().filter(|block| block.wording.summary).collect();
+        (!blocks.is_empty()).then(|| blocks.into_iter().filter_map(Block::sentence).collect())
     }
 
     /// The first caveat that applies.
@@ -109,31 +96,38 @@ impl<'a> Block<'a> {
         let figure = named_figure(wording, evidence.figures);
         let dataset = figure.and_then(|figure| named_dataset(wording, figure));
         let selection = dataset.map(|dataset| Selection::new(dataset, evidence.points, wording));
-        let comparison = selection.as_ref().and_then(Selection::comparison);
+        let selected = selection.as_ref().and_then(Selection::comparison);
         Self {
             wording,
             figure: figure.unwrap_or(evidence.figures[0]),
             selection,
-            comparison,
-            is_silent: false,
+            selected,
+            is_general: evidence.experiment.is_general_section(),
         }
     }
 
     /// None if the run lacks its numbers.
-    pub fn placeholders(&self) -> Option<Placeholders<'_>> {
+    pub fn placeholders(&self) -> Option<Placeholders<'_, 'a>> {
         let Selection { dataset, at, .. } = self.selection.as_ref()?;
-        Some(Placeholders { dataset, at, comparison: self.comparison.as_ref()? })
+        let Selected { comparison, facts } = self.selected.as_ref()?;
+        Some(Placeholders { dataset, at, comparison, facts })
     }
 
     /// None if it has no sentence for what the run shows.
     fn sentence(&self) -> Option<String> {
-        if self.is_silent {
-            return None;
-        }
         let Some(placeholders) = self.placeholders() else {
             return self.wording.unmeasured.clone();
         };
-        Some(placeholders.fill(text_for(self.wording, placeholders.comparison.trend())?))
+        let Placeholders { comparison, facts, .. } = placeholders;
+        let filled = |template: &str| {
+            let spans_points =
+                ["{lowest_at}", "{last_at}"].iter().any(|end| template.contains(end));
+            let has_no_range = self.is_general && spans_points && comparison.outcomes.len() == 1;
+            if has_no_range { None } else { placeholders.fill(template) }
+        };
+        let usual = text_for(self.wording, comparison.trend())
+            .filter(|_| facts.all_pass(&self.wording.when));
+        usual.and_then(filled).or_else(|| filled(self.wording.instead.as_deref()?))
     }
 
     fn unknown_system(&self) -> Option<String> {
@@ -171,7 +165,10 @@ fn named_figure<'a>(
     preferred.or_else(|| with_id(id))
 }
 
-fn named_dataset<'a>(wording: &Wording, figure: &'a FigureAnalysis<'a>) -> Option<&'a Dataset<'a>> {
+pub(super) fn named_dataset<'a>(
+    wording: &Wording,
+    figure: &'a FigureAnalysis<'a>,
+) -> Option<&'a Dataset<'a>> {
     let Some(column) = &wording.panel else { return figure.written_datasets().first() };
     figure.written_datasets().iter().find(|dataset| {
         dataset.first_panel().label.as_ref().is_some_and(|label| label.value == *column)

@@ -7,5 +7,5 @@ mod table;
 
 pub use caption::{criterion, reading};
 pub use numbers::named_numbers;
-pub use sentences::{comparison_of_fits, location, thesis_location};
+pub use sentences::{comparison_of_fits, location, misfits, thesis_location};
 pub use table::{narrow_table, notes, wide_table};

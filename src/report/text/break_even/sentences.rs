@@ -1,6 +1,6 @@
 //! The sentences that say where two systems break even.
 
-use super::table::coefficient_text;
+use super::table::with_margin;
 use crate::analysis::break_even::{self, Crossings, Discrepancy};
 use crate::figures::break_even::{BreakEven, BreakEvenPanel};
 use crate::figures::published::thesis::{CODED, LARGE_BYTES};
@@ -84,13 +84,16 @@ fn fitted_location(panel: BreakEvenPanel<'_>) -> Vec<String> {
     let plot = panel.plot;
     let [system, baseline] = panel.names();
     let Some(crossings) = Crossings::new(plot) else { return without_curve(panel) };
-    let mut sentences = vec![text!(
+    // The measurements lead, because the fit can contradict them.
+    let mut sentences: Vec<String> = clear_lead(panel).into_iter().collect();
+    sentences.push(text!(
         "break-even-fitted",
         system = system,
         baseline = baseline,
         places = places(plot, &crossings),
         advantage = advantage(panel, &crossings),
-    )];
+    ));
+    sentences.push(intervals(plot, &crossings));
     match [Outcome::SubjectFaster, Outcome::BaselineFaster].map(|outcome| plot.count(outcome)) {
         [0, 0] => sentences.push(text!("break-even-no-clear-point")),
         [0, _] => sentences.push(text!("break-even-never-clearly-faster", system = system)),
@@ -123,7 +126,10 @@ fn without_curve(panel: BreakEvenPanel<'_>) -> Vec<String> {
         Ok(_) => {}
     }
     let thresholds = break_even::thresholds(plot);
-    if !thresholds.is_empty() {
+    if let Some(lead) = clear_lead(panel).filter(|_| !break_even::biased_rates(plot).is_empty()) {
+        // The thresholds of such a fit would mislead.
+        vec![lead, sentence("break-even-unlocated")]
+    } else if !thresholds.is_empty() {
         let places = outermost(plot, &thresholds, "break-even-from-size");
         let lead = text!("break-even-significant-lead", system = system, places = places);
         vec![sentence("break-even-tally"), lead]
@@ -135,15 +141,16 @@ fn without_curve(panel: BreakEvenPanel<'_>) -> Vec<String> {
 }
 
 /// Where the systems of the thesis break even, for the sizes of its own curve.
-pub fn thesis_location(plot: &BreakEven) -> Option<String> {
+pub fn thesis_location(plot: &BreakEven) -> Option<[String; 2]> {
     let crossings = Crossings::at_sizes_from(plot, LARGE_BYTES)?;
     let system = CODED.name();
-    Some(text!(
+    let location = text!(
         "break-even-of-thesis",
         thesis = marks::thesis(),
         places = places(plot, &crossings),
         advantage = text!(advantage_entry(&crossings), system = system, operation = "write"),
-    ))
+    );
+    Some([location, intervals(plot, &crossings)])
 }
 
 /// The coefficients in which our fits differ most from those of the `thesis`.
@@ -177,7 +184,8 @@ fn discrepancy_texts(found: &Discrepancy) -> [String; 3] {
         Term::Transfers => "break-even-transfers",
         Term::Headers => "break-even-header-size",
     });
-    [name, coefficient_text(found.term, found.theirs), coefficient_text(found.term, found.ours)]
+    let [theirs, ours] = [found.theirs, found.ours].map(|fitted| with_margin(found.term, fitted));
+    [name, theirs, ours]
 }
 
 /// The outermost `crossings`.
@@ -186,6 +194,66 @@ fn places(plot: &BreakEven, crossings: &Crossings) -> String {
         Crossings::Sizes { points, .. } => outermost(plot, points, "break-even-at-size"),
         Crossings::Rates { points, .. } => outermost(plot, points, "break-even-at-bandwidth"),
     }
+}
+
+/// The sentence with the confidence intervals of the outermost `crossings` of the fitted model.
+fn intervals(plot: &BreakEven, crossings: &Crossings) -> String {
+    let (Crossings::Sizes { points, .. } | Crossings::Rates { points, .. }) = crossings;
+    let is_of_size = matches!(crossings, Crossings::Sizes { .. });
+    let end = |point: Conditions| {
+        if is_of_size {
+            size_text(point.value_bytes, &plot.sizes())
+        } else {
+            rate_text(point.rate_mbit, &plot.rates())
+        }
+    };
+    let interval = |&point: &Conditions| match break_even::interval(plot, point, is_of_size)
+        .map(|found| found.map(end))
+    {
+        [Some(low), Some(high)] if low == high => text!("break-even-interval-narrow", value = low),
+        [Some(low), Some(high)] => text!("range", low = low, high = high),
+        [Some(low), None] => text!("break-even-interval-from", low = low),
+        [None, Some(high)] => text!("break-even-interval-up-to", high = high),
+        [None, None] => text!("break-even-interval-open"),
+    };
+    let last = points.last().filter(|_| points.len() > 1);
+    let texts: Vec<String> = points.first().into_iter().chain(last).map(interval).collect();
+    text!("break-even-intervals", count = texts.len(), intervals = listed(&texts))
+}
+
+/// The sentences on the points at which the baseline wins, and on where the fit misses the points.
+pub fn misfits(panel: BreakEvenPanel<'_>) -> Vec<String> {
+    let plot = panel.plot;
+    let [system, baseline] = panel.names();
+    let percent = |share: f64| fixed_text((100.0 * share).ceil(), 0);
+    let mut sentences = Vec::new();
+    let losses = plot.points.iter().filter(|point| point.outcome == Outcome::BaselineFaster);
+    let largest_size = losses.map(|point| point.sample.conditions.value_bytes).reduce(f64::max);
+    // An interpolated location has said that already.
+    if let Some((size, loss)) = largest_size.zip(plot.largest_loss())
+        && !plot.has_measured_curve()
+    {
+        sentences.push(text!(
+            "break-even-losses",
+            system = system,
+            baseline = baseline,
+            count = plot.count(Outcome::BaselineFaster),
+            total = plot.points.len(),
+            size = size_text(size, &plot.sizes()),
+            percent = percent(loss),
+        ));
+    }
+    let total = plot.decided_count();
+    if let Some(count) = plot.agreeing_count().map(|count| total - count).filter(|count| *count > 0)
+    {
+        sentences.push(text!("break-even-contradicted", count = count, total = total));
+    }
+    for (rate, error) in break_even::biased_rates(plot) {
+        let id = if error > 0.0 { "break-even-fit-too-high" } else { "break-even-fit-too-low" };
+        let bandwidth = rate_text(rate, &plot.rates());
+        sentences.push(text!(id, bandwidth = bandwidth, percent = percent(error.abs())));
+    }
+    sentences
 }
 
 /// The clause on the side of the `crossings` on which the system of `panel` is faster.

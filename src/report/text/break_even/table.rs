@@ -70,7 +70,16 @@ pub fn notes(figure: &Figure) -> Vec<String> {
 
 /// A coefficient of `term` with its unit: with two significant digits, or as a whole number.
 pub fn coefficient_text(term: Term, value: f64) -> String {
-    let number = fixed_text(value, decimals(value));
+    with_unit(term, fixed_text(value, decimals(value)))
+}
+
+/// The same with its margin: `49±7 ms`.
+pub fn with_margin(term: Term, Coefficient { value, margin }: Coefficient) -> String {
+    let [value, margin] = [value, margin].map(|number| fixed_text(number, decimals(value)));
+    with_unit(term, format!("{value}\u{b1}{margin}"))
+}
+
+fn with_unit(term: Term, number: String) -> String {
     match unit(term) {
         Some(unit) => text!("amount", number = number, unit = unit),
         None => number,

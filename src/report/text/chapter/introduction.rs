@@ -2,12 +2,15 @@
 
 use crate::analysis::scope::Scope;
 use crate::figures::{Figure, Mechanism};
+use crate::format::marks::Mark;
 use crate::format::{listed, number_text};
+use crate::names::condition_text;
 use crate::text::caption::{self, setup::definition};
+use crate::trials::peak_metric;
 use distkv_core::types::Code;
 use distkv_experiment::language::{find, in_english};
 use distkv_experiment::terms::{code_name, coded_system_in_sentence, policy_name};
-use distkv_experiment::text;
+use distkv_experiment::{Experiment, text};
 use std::collections::BTreeSet;
 
 /// All that the introduction is made from.
@@ -30,17 +33,43 @@ pub fn summary(scope: &Scope) -> String {
     }
 }
 
+/// The sentence on the default point of `experiments`, unless they have none or were moved from it.
+pub fn default_point<'a>(experiments: impl Iterator<Item = &'a Experiment>) -> Option<String> {
+    let following: Vec<_> = experiments.filter(|found| !found.setting.is_empty()).collect();
+    let setting = &following.first()?.setting;
+    let value = |key: &str| serde_json::to_value(setting.get(key)?).ok();
+    let is_shared = value("links").is_some_and(|links| links == "shared");
+    let has_limit = value("rate_mbit")?.as_f64()? > 0.0 && !is_shared;
+    let mut overrides = following.iter().flat_map(|found| &found.overridden);
+    let is_of_point = |set: &String| {
+        ["code", "nodes", "value", "rate", "links", "workload"]
+            .iter()
+            .any(|key| set.starts_with(key))
+    };
+    if !has_limit || overrides.any(is_of_point) {
+        return None;
+    }
+    let nodes = value("code")?.as_str()?.parse::<Code>().ok()?.n();
+    let conditions = [
+        condition_text("nodes", &nodes.into()),
+        condition_text("value_bytes", &value("value_bytes")?),
+        condition_text("rate_mbit", &value("rate_mbit")?),
+    ];
+    Some(text!("method-default", conditions = listed(&conditions)))
+}
+
 impl Introduction<'_> {
     /// The sentences on what is compared.
     pub fn opening(&self) -> Vec<String> {
         let scope = self.scope;
-        let mut sentences = vec![text!(if scope.policies.is_empty() {
+        let id = if scope.policies.is_empty() {
             "introduction-of-harness"
         } else if scope.has_replication() && scope.code_count() > 0 {
             "introduction-of-comparison"
         } else {
             "introduction-of-store"
-        })];
+        };
+        let mut sentences = vec![text!(id, citation = Mark::Citation.on("lamport1998"))];
         let Some(code) = self.usual.usual_code().or_else(|| scope.usual_code()) else {
             return sentences;
         };
@@ -69,6 +98,27 @@ impl Introduction<'_> {
         sentences
     }
 
+    /// The sentences on how the systems were measured.
+    pub fn method(&self) -> Vec<String> {
+        let mut sentences = vec![text!("method-trials")];
+        if self
+            .figures
+            .iter()
+            .flat_map(|figure| &figure.panels)
+            .any(|panel| panel.metric == peak_metric())
+        {
+            sentences.push(text!("method-peaks"));
+        }
+        if self.scope.has_any_node_reads {
+            sentences.push(text!("method-reads"));
+        }
+        if self.scope.has_workloads {
+            sentences.push(text!("method-workloads", citation = Mark::Citation.on("cooper2010")));
+        }
+        sentences.push(text!("method-bottlenecks"));
+        sentences
+    }
+
     fn code_of(&self, policy: &str) -> Option<Code> {
         self.usual.code_of(policy).or_else(|| self.scope.code_of(policy))
     }
@@ -81,15 +131,23 @@ impl Introduction<'_> {
             sentences.push(text!("introduction-replicate", replication = replication));
         }
         if policies.contains("chain") {
-            sentences.push(text!("introduction-chain"));
+            sentences
+                .push(text!("introduction-chain", citation = Mark::Citation.on("vanrenesse2004")));
         }
         if let Some(code) = self.code_of("craft")
             && code.k() > 1
         {
-            sentences.push(about_code("introduction-craft", code));
+            let (code, citation) = (code_name(&code.to_string()), Mark::Citation.on("wang2020"));
+            sentences.push(text!("introduction-craft", code = code, citation = citation));
         }
-        let cited = |policy: &String| find(&format!("introduction-source-{policy}"), &[]);
-        let published: Vec<String> = policies.iter().filter_map(cited).collect();
+        let sources = [("crossword", "hu2025"), ("flexraft", "zhang2023"), ("rs-paxos", "mu2014")];
+        let published: Vec<String> = sources
+            .into_iter()
+            .filter(|(policy, _)| policies.contains(*policy))
+            .map(|(policy, key)| {
+                text!(&format!("introduction-source-{policy}"), citation = Mark::Citation.on(key))
+            })
+            .collect();
         if !published.is_empty() {
             sentences.push(text!("introduction-published", systems = listed(&published)));
         }
@@ -124,6 +182,7 @@ fn about_code(id: &str, code: Code) -> String {
         data = text!("introduction-count", count = code.k()),
         parity = text!("introduction-count", count = parity),
         parity_count = parity,
+        citation = Mark::Citation.on("reed1960"),
         overhead = number_text(f64::from(code.n()) / f64::from(code.k())),
     )
 }

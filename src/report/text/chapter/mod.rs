@@ -1,5 +1,7 @@
-//! The texts that frame the sections of the evaluation: its introduction, its setup and its precision.
+//! The texts that frame the sections of the evaluation: its introduction, cost model, setup and
+//! precision.
 
+pub mod costs;
 pub mod introduction;
 pub mod setup;
 

@@ -3,11 +3,12 @@
 use crate::analysis::environment::{Build, Environment, Property};
 use crate::analysis::scope::{Scope, Span};
 use crate::figures::{Figure, Origin};
-use crate::format::{alternatives, capitalised, fixed_text, listed, trials_text};
+use crate::format::{alternatives, amount_text, capitalised, fixed_text, listed, trials_text};
 use crate::text::caption::setup::has_outlying_interval;
 use crate::text::caption::{sentences, trial_counts};
 use distkv_experiment::language::decimal;
-use distkv_experiment::stats::TRIALS_MIN;
+use distkv_experiment::quantity::Unit;
+use distkv_experiment::stats::{TRIALS_MIN, median};
 use distkv_experiment::text;
 
 /// The number of digits that identify a commit.
@@ -32,6 +33,8 @@ impl Setup<'_> {
             ("setup-software", self.software()),
             ("setup-cluster", self.cluster().into_iter().collect()),
             ("setup-network", self.network().into_iter().collect()),
+            ("setup-data", self.data().into_iter().collect()),
+            ("setup-consistency", self.consistency()),
             ("setup-defaults", defaults.into_iter().collect()),
             ("setup-trials", self.trials()),
             ("setup-statistics", self.statistics()),
@@ -115,6 +118,21 @@ impl Setup<'_> {
             return scope.has_loopback.then(|| text!("setup-loopback"));
         }
         Some(text!("setup-emulated", conditions = listed(&conditions)))
+    }
+
+    fn data(&self) -> Option<String> {
+        let sizes = &self.scope.data_bytes;
+        let bytes = |size: f64| amount_text(size, Unit::Bytes);
+        let [least, greatest] = [f64::min, f64::max].map(|end| sizes.iter().copied().reduce(end));
+        let [low, high, median] = [least?, greatest?, median(sizes)?].map(bytes);
+        let id = if low == high { "setup-data-size" } else { "setup-data-sizes" };
+        Some(text!(id, low = low, high = high, median = median))
+    }
+
+    fn consistency(&self) -> Vec<String> {
+        let writes = (!self.scope.policies.is_empty()).then(|| text!("setup-ordered-writes"));
+        let reads = self.scope.read_modes.iter().map(|mode| text!(&format!("setup-reads-{mode}")));
+        writes.into_iter().chain(reads).collect()
     }
 
     fn origin(&self) -> Origin {

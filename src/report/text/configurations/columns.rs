@@ -151,7 +151,7 @@ impl<'a> Columns<'a> {
     }
 
     fn costs_and_risk(&self) -> Vec<ColumnDefinition> {
-        let Prices { currency, source, .. } = self.prices;
+        let (currency, source) = (&self.prices.currency, self.prices.source_text());
         let has_custom_prices = Prices::built_in().is_ok_and(|built_in| built_in != *self.prices);
         let has_custom_disks = self.disks != DiskFailures::default();
         vec![

@@ -2,9 +2,10 @@
 
 use super::definition::{ColumnDefinition, Topic};
 use super::notes;
-use crate::figures::{Figure, Panel, Place, Row, Series};
+use crate::figures::{AxisValue, Figure, Panel, Place, Row, Series};
 use crate::format::listed;
 use crate::format::table::Field;
+use crate::names::plain_value;
 use crate::text::caption::setup_sentence;
 use crate::trials::{Note, peak_metric};
 use distkv_experiment::metric::Metric;
@@ -12,9 +13,10 @@ use distkv_experiment::panel::{Calculated, Panel as PanelSpec};
 use distkv_experiment::{DiskFailures, text};
 use std::collections::BTreeMap;
 
-/// A column for each panel, with a row for each system; None for any other kind of figure.
+/// A column for each panel, with a row for each system; None for any other kind of figure. A later
+/// panel may have several conditions, each of which gets a column.
 pub fn columns(figure: &Figure, specs: &[PanelSpec]) -> Option<Vec<ColumnDefinition>> {
-    let has_one_condition = figure.panels.iter().all(|panel| panel.x_axis.values.len() <= 1);
+    let has_one_condition = figure.first_panel().x_axis.values.len() <= 1;
     if !figure.has_several_metrics() || !has_one_condition {
         return None;
     }
@@ -31,7 +33,10 @@ pub fn columns(figure: &Figure, specs: &[PanelSpec]) -> Option<Vec<ColumnDefinit
                 notes::disk_failures(DiskFailures::default()),
             ),
     ];
-    columns.extend(figure.panels.iter().map(|panel| panel_column(panel, &systems)));
+    for panel in &figure.panels {
+        let positions = 0..panel.x_axis.values.len();
+        columns.extend(positions.map(|position| panel_column(panel, position, &systems)));
+    }
     let notes = systems.iter().map(|system| Field::Text(hollow_notes(figure, system))).collect();
     columns.push(ColumnDefinition::new("notes", "", notes));
     Some(columns)
@@ -44,16 +49,22 @@ fn name_field(figure: &Figure, system: &str) -> Field {
     Field::Named(english.into(), system.to_owned())
 }
 
-fn panel_column(panel: &Panel, systems: &[&str]) -> ColumnDefinition {
-    let fields = systems
-        .iter()
-        .map(|system| point_of(panel, system).map_or(Field::Empty, |point| field(panel, point)))
-        .collect();
+fn panel_column(panel: &Panel, position: usize, systems: &[&str]) -> ColumnDefinition {
+    let cell = |system: &&str| {
+        let found = points(panel).find(|(name, row)| name == system && row.position == position);
+        found.map_or(Field::Empty, |(_, point)| field(panel, point))
+    };
+    let fields = systems.iter().map(cell).collect();
     if shows_nines(panel) {
         return ColumnDefinition::new("yearly_loss", &text!("configurations-yearly-loss"), fields);
     }
     let name = panel.label.as_ref().and_then(|label| label.value.as_str()).unwrap_or_default();
-    ColumnDefinition::new(name, panel.name(), fields)
+    if position == 0 {
+        return ColumnDefinition::new(name, panel.name(), fields);
+    }
+    let AxisValue { value, text, .. } = &panel.x_axis.values[position];
+    let heading = text!("list-next", others = panel.name(), next = text);
+    ColumnDefinition::new(&format!("{name}_{}", plain_value(value)), &heading, fields)
 }
 
 fn field(panel: &Panel, point: &Row) -> Field {

@@ -144,7 +144,8 @@ fn a_figure_with_several_metrics_has_a_row_for_each_system_and_a_column_for_each
     let panels = &experiments[0].figures.iter().find(|spec| spec.id == figure.id).unwrap().panels;
     let table = ConfigurationTable::from_panels(figure, panels).unwrap();
     let (headings, rows) = table.table.read_by_people();
-    assert_eq!(headings.len(), 1 + figure.panels.len());
+    // The reads have a column for each of their two routes.
+    assert_eq!(headings.len(), 2 + figure.panels.len());
     assert_eq!(rows.len(), figure.legend().len());
 
     let experiment = samples::experiment("x = 'value_bytes'\ny = 'throughput'");

@@ -25,6 +25,8 @@ pub(in crate::render::plot) enum Sample {
     SplitBar(SeriesStyle, SeriesStyle),
     /// The line of the theoretical bound with this index.
     Bound(usize),
+    /// The line that each series has as its bound.
+    OwnBound,
     /// A solid black line.
     Contour,
     Area(RGBAColor),
@@ -125,7 +127,11 @@ impl Sample {
             Self::None => 0,
             Self::Marker(_) => 80,
             Self::Bar(_) | Self::Area(_) | Self::HatchedArea(_) => 190,
-            Self::Line(_) | Self::SplitBar(..) | Self::Bound(_) | Self::Contour => 270,
+            Self::Line(_)
+            | Self::SplitBar(..)
+            | Self::Bound(_)
+            | Self::OwnBound
+            | Self::Contour => 270,
         }
     }
 
@@ -155,6 +161,7 @@ impl Sample {
             }
             Self::None => {}
             Self::Bound(index) => marks::draw_bound(canvas, &[start, end], index),
+            Self::OwnBound => marks::draw_own_bound(canvas, &[start, end], BLACK),
             Self::Contour => canvas.polyline(&[start, end], BLACK.stroke_width(16)),
             Self::Area(colour) => canvas.rectangle(rect, colour.filled()),
             Self::HatchedArea(colour) => {

@@ -83,7 +83,7 @@ impl<'a> Bars<'a> {
         let bar_units =
             to_units(f64::from(plot.context.estimated_width) * bar_width / category_count);
         let highest = plot.rows().map(|point| {
-            let bounds = points.bounds.iter().filter_map(|bound| bound.y_at(point.position));
+            let bounds = points.bounds.iter().filter_map(|bound| bound.y_above(point));
             let top = bounds.chain(point.y.high).fold(point.y.value(), f64::max);
             let limit = y.scale.fraction(point.y.value()) + f64::from(MAX_LIFT) / LOW_PANEL_HEIGHT;
             y.scale.fraction(top).min(limit)
@@ -138,6 +138,15 @@ impl Content for Bars<'_> {
         canvas.end_series();
         self.plot.draw_baseline(canvas, frame);
         self.plot.draw_bounds(canvas, frame, GROUP_WIDTH / 2.0);
+        for bar in &bars {
+            let own = self.plot.points.bounds.iter().filter(|bound| bound.series.is_some());
+            for y in
+                own.filter_map(|bound| bound.y_above(bar.point)).filter(|y| frame.y.contains(*y))
+            {
+                let ends = [bar.rect.left, bar.rect.right].map(|x| Position::new(x, frame.y_at(y)));
+                marks::draw_own_bound(canvas, &ends, BLACK);
+            }
+        }
 
         let are_intervals_wide = self.plot.has_wide_intervals(frame);
         // Values and error bars come last, so that no line runs through them.
@@ -152,7 +161,7 @@ impl Content for Bars<'_> {
                 let layout = if is_flat { layout.or(own_layout) } else { layout };
                 if let Some(layout) = layout {
                     let bounds = self.plot.points.bounds.iter();
-                    let bounds = bounds.filter_map(|bound| bound.y_at(bar.point.position));
+                    let bounds = bounds.filter_map(|bound| bound.y_above(bar.point));
                     let bounds = bounds.filter(|y| frame.y.contains(*y)).map(|y| frame.y_at(y));
                     let foot = layout.foot(&text, bar.whisker_top, bounds.collect());
                     layout.draw(canvas, &text, Position::new(x, foot), bar.free_columns(&bars));

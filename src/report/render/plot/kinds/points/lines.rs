@@ -1,6 +1,6 @@
 //! Points as markers, which lines join if x is a number.
 
-use super::{PointPlot, point_fill};
+use super::{PointPlot, point_fill, regimes};
 use crate::figures::Row;
 use crate::render::plot::canvas::{Canvas, Position};
 use crate::render::plot::marks;
@@ -13,6 +13,7 @@ pub(super) fn subplot(plot: PointPlot<'_>, y: Axis) -> Subplot<'_> {
     let series = plot.visible_series().into_iter();
     let mut legend: Vec<_> = series.map(|series| series.legend_entry(sample)).collect();
     legend.extend(plot.bounds_legend());
+    legend.extend(regimes::legend(plot));
     Subplot {
         title: None,
         x: plot.x_axis(),
@@ -31,9 +32,11 @@ struct Lines<'a> {
 impl Content for Lines<'_> {
     fn draw(&self, canvas: &mut Canvas, frame: &Frame<'_>) {
         self.plot.draw_hint(canvas, frame);
+        regimes::draw(self.plot, canvas, frame);
         self.plot.draw_baseline(canvas, frame);
         self.plot.draw_bounds(canvas, frame, 0.35);
         let markers = self.markers(frame);
+        self.draw_own_bounds(canvas, frame, &markers);
         self.draw_error_bars(canvas, frame, &markers);
         for line_index in 0..self.plot.context.lines.len() {
             self.draw_series(canvas, frame, line_index, &markers);
@@ -52,6 +55,39 @@ struct Marker<'a> {
 }
 
 impl<'a> Lines<'a> {
+    /// Draws the bound of each series in its colour: along its line, above its marker in a category,
+    /// or upright in a load curve.
+    fn draw_own_bounds(&self, canvas: &mut Canvas, frame: &Frame<'_>, markers: &[Marker<'_>]) {
+        let mut paths: Vec<(usize, Vec<Position>)> = Vec::new();
+        for (series, limit) in self.plot.throughput_limits() {
+            let x = frame.x_at(limit);
+            paths.push((
+                series,
+                [frame.rect.top, frame.rect.bottom].map(|y| Position::new(x, y)).into(),
+            ));
+        }
+        for bound in &self.plot.points.bounds {
+            let Some(series) = bound.series else { continue };
+            if self.is_joined {
+                let path = bound.points.iter().map(|point| frame.position(point.x, point.y));
+                paths.push((series, path.collect()));
+                continue;
+            }
+            for marker in markers.iter().filter(|marker| marker.point.series == series) {
+                let Some(y) = bound.y_at(marker.point.position) else { continue };
+                let centre = Position::new(marker.position.x, frame.y_at(y));
+                paths.push((series, vec![centre.offset(-75, 0), centre.offset(75, 0)]));
+            }
+        }
+        for (series, path) in paths {
+            let Some(line_index) = self.plot.line_of(series) else { continue };
+            let colour = self.plot.context.series[line_index].style.edge_colour();
+            for piece in frame.rect.clip(&path) {
+                marks::draw_own_bound(canvas, &piece, colour);
+            }
+        }
+    }
+
     /// The intervals lie behind all lines and markers.
     fn draw_error_bars(&self, canvas: &mut Canvas, frame: &Frame<'_>, markers: &[Marker<'_>]) {
         let are_wide = self.plot.has_wide_intervals(frame);

@@ -3,6 +3,7 @@
 
 mod bars;
 mod lines;
+mod regimes;
 mod values;
 
 use super::{PlotKind, value_and_interval};
@@ -93,7 +94,8 @@ impl<'a> PointPlot<'a> {
                 self.measured_x_axis(&spec, if is_short { |_| true } else { is_median_or_nines })
             }
             XKind::Throughput => {
-                let throughputs: Vec<f64> = self.rows().map(|point| point.x).collect();
+                let mut throughputs: Vec<f64> = self.rows().map(|point| point.x).collect();
+                throughputs.extend(self.throughput_limits().map(|(_, limit)| limit));
                 let scale = Scale::linear(&throughputs, ScaleStart::Zero);
                 Axis::with_unit(
                     scale,
@@ -154,12 +156,31 @@ impl<'a> PointPlot<'a> {
         for (bound, index) in self.points.bounds.iter().zip(&self.context.bound_indices) {
             let xs: Vec<f64> = bound.points.iter().map(|point| point.x).collect();
             let ys: Vec<f64> = bound.points.iter().map(|point| point.y).collect();
-            if self.is_visible(&xs, &ys) {
+            if bound.series.is_none() && self.is_visible(&xs, &ys) {
                 legend
                     .push(LegendEntry { sample: Sample::Bound(*index), label: bound.name.clone() });
             }
         }
+        let has_own = self.points.bounds.iter().any(|bound| bound.series.is_some());
+        if has_own || self.throughput_limits().next().is_some() {
+            let label = self.context.fixed_text("bound-of-each");
+            legend.insert(0, LegendEntry { sample: Sample::OwnBound, label });
+        }
         legend
+    }
+
+    /// In a load curve, the series that have a bound on their throughput, each with its highest.
+    fn throughput_limits(&self) -> impl Iterator<Item = (usize, f64)> {
+        let throughputs = self.context.figure.extras.by_clients.first();
+        let bounds = throughputs.and_then(Panel::points).into_iter().flat_map(|plot| &plot.bounds);
+        bounds.filter_map(|bound| {
+            Some((bound.series?, bound.points.iter().map(|point| point.y).reduce(f64::max)?))
+        })
+    }
+
+    /// The index of the line that shows the series with this index.
+    fn line_of(&self, series: usize) -> Option<usize> {
+        self.context.lines.iter().position(|line| line.series == series)
     }
 
     /// True unless all of a line is beyond one end of an axis whose range the figure sets.
@@ -216,6 +237,9 @@ impl<'a> PointPlot<'a> {
     /// category's width to either side, because there is nothing between two categories.
     fn draw_bounds(&self, canvas: &mut Canvas, frame: &Frame<'_>, half_width: f64) {
         for (bound, index) in self.points.bounds.iter().zip(&self.context.bound_indices) {
+            if bound.series.is_some() {
+                continue;
+            }
             let mut paths: Vec<Vec<Position>> = Vec::new();
             if self.points.categories().is_some() {
                 for point in &bound.points {
