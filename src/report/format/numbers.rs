@@ -127,7 +127,7 @@ const MAX_DECIMALS: i32 = 8;
 
 /// An amount with its unit, or with a larger one.
 pub fn amount_text(amount: f64, unit: Unit) -> String {
-    let (amount, unit) = match LargerUnit::for_amount(unit, amount) {
+    let (amount, unit) = match LargerUnit::all(unit).find(|larger| amount >= larger.factor) {
         Some(larger) => (amount / larger.factor, larger.symbol()),
         None if matches!(unit, Unit::Share | Unit::Count) => return number_text(amount),
         None => (amount, unit.symbol()),

@@ -461,22 +461,21 @@ leader-failure-during =
     While the node is down, and including the outage, they average { $value } and { $over_value }.
 leader-failure-degraded = { $of } then lacks a node of its quorum, and falls back to full copies.
 leader-failure-after =
-    From the restart to the end, which includes the time until the node has caught up, they average
-    { $value } and { $over_value }.
+    From the restart to the end, while the restarted node also fetches what it has missed, { $of }
+    averages { $value } and { $over } { $over_value }.
 leader-failure-consequence =
-    The outage thus ends with the election, but the lower throughput of { $of } lasts until the node
-    is back and has caught up.
+    The outage thus ends with the election, but the lower throughput of { $of } lasts as long as the
+    node is down.
 leader-failure-after-of-other =
     { $over } averages { $first_over_value } before the failure, and { $last_over_value } after the
     restart.
 
 regions-three-continents =
     Over long distances, a write waits for the farthest node of its quorum. { $of } needs
-    { $of_quorum } of { $of_nodes }, and { $over } only the nearest { $over_quorum }. From a leader
-    in East US, with nodes in West Europe and Japan East, these are round trips of
-    { $of_round_trip_ms } and { $over_round_trip_ms }. With the transfers, the model predicts
-    { $of_write_ms } and { $over_write_ms }, and we measure medians of { $value } and
-    { $over_value }.
+    { $of_quorum } of { $of_nodes }, and { $over } only the nearest { $over_quorum }. Across three
+    continents, these are round trips of { $of_round_trip_ms } and { $over_round_trip_ms }. With the
+    transfers, the model predicts { $of_write_ms } and { $over_write_ms }, and we measure medians of
+    { $value } and { $over_value }.
 regions-three-continents-instead =
     Across three continents, the median write latency is { $value } with { $of }, and
     { $over_value } with { $over }.

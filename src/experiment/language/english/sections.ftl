@@ -108,6 +108,10 @@ leader-failure-figure = Write throughput during the leader's failure and return
 
 regions-title = Distant regions
 regions-question = Does erasure coding pay off across regions?
+regions-introduction =
+    We assign the nodes to the regions in turn, beginning with East US, where the leader and the
+    client run. One continent adds Central US and West US, and three continents add West Europe and
+    Japan East.
 regions-figure = Median write latency by node placement
 regions-x = node placement
 regions-y = median write latency
