@@ -139,7 +139,9 @@ thesis-tally = { $reproduced ->
     [0] We reproduce 0 of the { $tested } findings of { $thesis } that we tested.
    *[other] We reproduce { $reproduced } of the { $tested } findings of { $thesis } that we tested: { $findings }.
 }
-thesis-differs = Where { $thesis } finds that { $finding }, we measure { $ratio } the latency of replication.
+thesis-differs =
+    Where { $thesis } finds that { $finding }, we measure { $ratio } the latency of replication at
+    the points that we repeat.
 thesis-processing =
     The difference lies in processing, and not in the network. At { $bandwidth }, the transfers of a
     coded write of { $size } need { $bound }. In { $thesis }, that write takes { $their_coded } and
@@ -162,7 +164,8 @@ thesis-note-ratios = A ratio is the mean latency of erasure coding relative to t
     analytical model gives 0.6x.
 thesis-note-responses =
     For reads, only the direction of a difference is comparable: in { $thesis }, responses bypass
-    the bandwidth limit, whereas ours are subject to it. Its client also sends values in base64.
+    the bandwidth limit, whereas ours are subject to it. Its client also sends values in base64,
+    which adds a third to the upload of a write.
 thesis-note-bound =
     At those of our points that have at least 200 kB and at most 70 Mbit/s, the write latency is
     { $low }x to { $high }x the time of the transfers alone.

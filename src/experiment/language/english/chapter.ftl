@@ -435,8 +435,9 @@ break-even-interpolated =
     intervals only place the crossing between { $low } and { $high }.
 break-even-fitted = By the fitted model, { $system } and { $baseline } break even { $places }, and
     { $advantage }.
-break-even-of-thesis = Fitted to the measurements of { $thesis }, the same model breaks even { $places }.
-    In that model, { $advantage }.
+break-even-of-thesis =
+    In the same model, fitted to the measurements of { $thesis }, { $advantage }. That fit breaks
+    even { $places }.
 # The places in these sentences are a list of this entry or of the next.
 break-even-at-size = at { $size } with { $bandwidth }
 break-even-at-bandwidth = at { $bandwidth } for { $size }
@@ -476,11 +477,11 @@ break-even-contradicted =
     At { $count } of the { $total } points with a clear difference, the fit names the other system.
     There, the measurement counts.
 break-even-fit-too-high =
-    At { $bandwidth }, the fit is too high at every point, by up to { $percent } %, so it should not
-    be used there.
+    At { $bandwidth }, the fit is too high at every point, by up to { $percent } %, so only the
+    measured points count there, and not the shading.
 break-even-fit-too-low =
-    At { $bandwidth }, the fit is too low at every point, by up to { $percent } %, so it should not
-    be used there.
+    At { $bandwidth }, the fit is too low at every point, by up to { $percent } %, so only the
+    measured points count there, and not the shading.
 break-even-largest-loss = Where { $system } is clearly slower, its latency is at most { $percent } % higher.
 break-even-no-clear-point = No single point has a clear difference.
 break-even-never-clearly-faster = No single point shows { $system } as clearly faster.

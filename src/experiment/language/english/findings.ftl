@@ -40,13 +40,11 @@ bandwidth-fastest-instead =
     At { $at }, the systems reach { $both_bound_share } of their bandwidth bounds, and the ratio is
     { $range }x.
 bandwidth-against-other =
-    Where both are network-bound, { $of } has { $range }x the throughput of { $over }.
+    Where { $of } and { $over } are both network-bound, the former has { $range }x the throughput of
+    the latter.
 bandwidth-other-unsaturated =
     At { $of_rate_mbit }, where { $over } saturates no link, { $of } has { $range }x its throughput.
     Such a ratio is specific to our machine.
-bandwidth-fastest-against-other =
-    At { $at }, { $of } writes { $of_written_per_user_byte } bytes to the disks for each byte, and
-    { $over } { $over_written_per_user_byte }.
 bandwidth-default =
     The default of { $at } lies within the network-bound range, which is why the other sections use
     it. Their network-bound ratios of throughput do not depend on this machine, and should carry
@@ -150,7 +148,7 @@ stages-fastest =
     At { $at }, the data needs only { $both_transfer_ms } on the link. The totals are then
     { $over_value } with { $over } and { $value } with { $of }, of which the leader's sync takes
     { $over_stage_sync_us } and { $of_stage_sync_us }.
-stages-sync = On such a link, the disk matters more than the network.
+stages-sync = On such a link, the sync is the largest stage.
 
 value-size-network =
     The speedup of { $model }x that the model gives { $of } over { $over } counts only the payload.
@@ -172,19 +170,19 @@ value-size-against-other = Across all sizes, { $of } has { $range }x the through
 value-size-any-node =
     Any-node writes, which apply from 4 KiB upwards, give { $range }x the throughput of { $over }.
 value-size-unlimited =
-    Without a bandwidth limit, the CPU or the disk limits both systems. { $of } then has { $first }x
-    the throughput of { $over } at { $first_at } and { $last }x at { $last_at }. These ratios are
-    specific to our machine.
+    Without a bandwidth limit, the CPU or the disk limits { $of } and { $over }. The ratio of their
+    throughputs then lies between { $lowest }x ({ $lowest_at }) and { $highest }x ({ $highest_at }).
+    These ratios are specific to our machine.
 value-size-unlimited-instead =
     Without a bandwidth limit, { $of } has { $range }x the throughput of { $over }. These ratios are
     specific to our machine.
 value-size-situation-small = Highest write throughput with { $value_bytes } values, { $bandwidth }
 
 codes-all-codes =
-    At a given fault tolerance, more data shards make each shard smaller, but need more nodes. The
-    codes put { $of_link_bytes } bytes on the leader's link per byte written, so the model predicts
-    speedups of { $model }x over the replication that tolerates as many failures. With that link
-    saturated, we measure { $range }x.
+    At a given fault tolerance, more data shards make each shard smaller, but need a larger quorum,
+    and eventually more nodes. The codes put { $of_link_bytes } bytes on the leader's link per byte
+    written, so the model predicts speedups of { $model }x over the replication that tolerates as
+    many failures. With that link saturated, we measure { $range }x.
 codes-all-codes-instead =
     Across the measured codes, { $of } has { $range }x the write throughput of { $over }.
 codes-departure =
@@ -240,6 +238,10 @@ backends-encoding =
     The coding library should matter only where its time is a notable part of a write. On one core
     and with shards of { $at }, { $of }, the default library of DistKV, encodes { $value }, which is
     { $range }x the speed of { $over }.
+backends-encoding-uncertain =
+    The coding library should matter only where its time is a notable part of a write. On one core
+    and with shards of { $at }, { $of }, the default library of DistKV, encodes { $value }, which is
+    { $range }x the speed of { $over }. The trials vary too much to establish that difference.
 backends-encoding-against-simd = It has { $range }x the encoding speed of { $over }.
 backends-fixed-cost =
     In decoding, its lead over { $over } falls from { $first }x at { $first_at } to { $last }x at
@@ -252,11 +254,8 @@ backends-stage =
     In a cluster, the leader spends { $value } on encoding a write with { $of }, and { $over_value }
     with { $over }.
 backends-cpu-time-level =
-    Its CPU time per write, { $value } against { $over_value }, hardly differs. At this value size,
-    the choice between these two libraries is therefore secondary to that of the protocol.
-backends-cpu-time-uncertain =
-    Its CPU time per write, { $value } against { $over_value }, does not differ beyond the noise. At
-    this value size, the choice between these two libraries is therefore secondary to that of the
+    Its CPU time per write, { $value } against { $over_value }, shows no clear difference. At this
+    value size, the choice between these two libraries is therefore secondary to that of the
     protocol.
 backends-cpu-time =
     Its whole CPU time per write is { $value } against { $over_value }, so the choice between these
@@ -282,12 +281,12 @@ ycsb-reads =
     generous: they count only the values, and assume evenly loaded links and that gathers are cached
     or shared as often as possible. We have not measured how much each of these assumptions
     contributes to the gap.
-ycsb-updates =
+ycsb-updates-ahead =
     In workload A, the smaller writes prevail: the busiest link carries { $of_link_per_user_byte }
     bytes per byte with { $of }, and { $over_link_per_user_byte } with { $over }.
 ycsb-scans =
-    A scan in workload E reads many records, so { $of } completes only { $value } and { $over }
-    { $over_value }, a ratio of { $range }x.
+    Workload E is slow in both systems, because each scan reads many records. { $of } completes
+    { $value } and { $over } { $over_value }, a ratio of { $range }x.
 ycsb-against-other-behind = { $of } leads { $over } in no workload, with { $range }x its throughput.
 ycsb-against-other = Against { $over }, the ratio is { $range }x.
 ycsb-large-records =
@@ -363,6 +362,10 @@ rivals-storage =
     The advantage that no route changes is storage: for this section's { $of_data_bytes } of data,
     the log records of { $of } take { $range }x the space, not counting overwritten values.
 rivals-storage-instead = { $of } needs { $range }x the storage of { $over }.
+rivals-verdict-writes-ahead =
+    { $of } pays off against { $over } where a link limits writes of { $of_value_bytes }.
+rivals-verdict-reads-behind =
+    Where nodes must gather shards to serve reads, { $over } is the better choice.
 rivals-summary =
     With { $of_value_bytes } values and { $of_rate_mbit } per node, { $of } has { $range }x the
     write throughput of { $over }.
@@ -377,6 +380,7 @@ rivals-summary-spread =
     We did not measure replication that likewise spreads its writes, with { $of_spread_copies }
     copies per key, of which a majority must be up. Its calculated bound is { $of_spread_bound },
     and that of { $of } is { $of_bound }.
+rivals-summary-spread-tolerance = Such a store also tolerates fewer failures.
 rivals-summary-reads =
     For uncached reads at any node, { $of } has { $range }x the throughput of { $over }.
 rivals-summary-direct-reads = With direct reads, it has { $range }x that throughput.
@@ -401,7 +405,7 @@ packet-loss-other-stalls =
     idle time adds to the cost of its retransmissions.
 packet-loss-any-node = { $of } keeps { $kept }, and ends at { $last_value }.
 packet-loss-machine = At { $of_loss_percent } loss, the CPU or the disk limits that system.
-packet-loss-consequence-ahead = { $of } thus keeps its lead over { $over } at every loss rate.
+packet-loss-consequence-ahead = { $of } keeps its lead over { $over } at every loss rate.
 packet-loss-no-delay = These links add no delay, which makes retransmissions unusually cheap.
 packet-loss-delay =
     With { $at }, each retransmission also costs a round trip. { $of } then has { $first }x the
@@ -441,8 +445,12 @@ failures-flexraft =
 failures-reads =
     In reads, { $of } has { $first }x the throughput of { $over } with { $first_at }, and { $last }x
     with { $last_at }.
+failures-summary-loss =
+    Most of the gain in writes ends with the first failure, which cuts the speedup of { $of } from
+    { $first }x to { $last }x.
 failures-summary =
-    One failed node changes the speedup of { $of } in writes from { $first }x to { $last }x.
+    With { $first_at }, { $of } has { $first }x the write throughput of { $over }, and with
+    { $last_at }, { $last }x.
 failures-summary-flexraft =
     With one failed node, { $of }, which adapts its code, has { $range }x the write throughput of
     { $over }.
@@ -464,8 +472,8 @@ leader-failure-after =
     From the restart to the end, while the restarted node also fetches what it has missed, { $of }
     averages { $value } and { $over } { $over_value }.
 leader-failure-consequence =
-    The outage thus ends with the election, but the lower throughput of { $of } lasts as long as the
-    node is down.
+    The outage thus ends with the election, but the lower throughput of { $of } lasts at least as
+    long as the node is down.
 leader-failure-after-of-other =
     { $over } averages { $first_over_value } before the failure, and { $last_over_value } after the
     restart.
@@ -473,9 +481,9 @@ leader-failure-after-of-other =
 regions-three-continents =
     Over long distances, a write waits for the farthest node of its quorum. { $of } needs
     { $of_quorum } of { $of_nodes }, and { $over } only the nearest { $over_quorum }. Across three
-    continents, these are round trips of { $of_round_trip_ms } and { $over_round_trip_ms }. With the
-    transfers, the model predicts { $of_write_ms } and { $over_write_ms }, and we measure medians of
-    { $value } and { $over_value }.
+    continents, the leader's round trips to these nodes take { $of_round_trip_ms } and
+    { $over_round_trip_ms }. With the transfers, the model predicts { $of_write_ms } and
+    { $over_write_ms }, and we measure medians of { $value } and { $over_value }.
 regions-three-continents-instead =
     Across three continents, the median write latency is { $value } with { $of }, and
     { $over_value } with { $over }.
@@ -484,6 +492,8 @@ regions-one-region =
     Within one region, where the single client saturates the leader's link with { $over }, { $of }
     has { $range }x its latency.
 regions-one-region-instead = Within one region, { $of } has { $range }x the latency of { $over }.
+regions-chain =
+    { $over }, which visits the nearest nodes first, takes { $over_value } across three continents.
 regions-against-other = Across three continents, { $over } takes { $over_value }.
 regions-hybrid =
     { $of }, which may send further shards to near nodes instead of waiting for far ones, has
@@ -491,6 +501,9 @@ regions-hybrid =
 regions-consequence-behind =
     Where round trips exceed the transfers, the size of the quorum thus matters more than the bytes
     that { $of } saves.
+regions-summary-behind =
+    Distance favours { $over }: across three continents, { $of } has { $range }x its median write
+    latency.
 regions-summary =
     Across three continents, { $of } has { $range }x the median write latency of { $over }.
 regions-situation-continents = Lowest write latency across three continents

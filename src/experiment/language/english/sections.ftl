@@ -65,8 +65,8 @@ packet-loss-title = Packet loss
 packet-loss-question = How does packet loss affect throughput?
 packet-loss-figure = Write throughput by packet loss
 packet-loss-remark =
-    These results depend on DistKV's transport, which unlike TCP does not slow down for random loss.
-    Only the links between nodes lose packets; those of the clients lose none.
+    These results depend on DistKV's transport, which unlike TCP does not shrink its window for
+    random loss. Only the links between nodes lose packets; those of the clients lose none.
 
 backends-title = Coding backend
 backends-question = Does the coding backend matter?
@@ -76,7 +76,8 @@ ycsb-title = YCSB workloads
 ycsb-question = How does erasure coding perform in the YCSB workloads?
 ycsb-introduction =
     Of the YCSB workloads, A has 50 % updates, C only reads, and E scans ranges. Every update first
-    reads its record, to replace one field.
+    reads its record, to replace one field. YCSB's scrambled Zipfian distribution spreads most
+    requests almost evenly over the keys, so a small cache helps little.
 ycsb-figure = Throughput by YCSB workload
 ycsb-caption =
     A cache holds a tenth of the data. The bounds assume that as many reads as possible hit it or
@@ -109,9 +110,8 @@ leader-failure-figure = Write throughput during the leader's failure and return
 regions-title = Distant regions
 regions-question = Does erasure coding pay off across regions?
 regions-introduction =
-    We assign the nodes to the regions in turn, beginning with East US, where the leader and the
-    client run. One continent adds Central US and West US, and three continents add West Europe and
-    Japan East.
+    We assign the nodes in turn either to East US, Central US and West US, or to East US, West
+    Europe and Japan East. The leader and the client are always in East US.
 regions-figure = Median write latency by node placement
 regions-x = node placement
 regions-y = median write latency
