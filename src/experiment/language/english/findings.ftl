@@ -293,8 +293,9 @@ ycsb-large-records =
     With records of { $of_value_bytes } and { $of_read_from }, { $of } has between { $lowest }x
     ({ $lowest_at }) and { $highest }x ({ $highest_at }) the throughput of { $over }.
 ycsb-unlimited =
-    Without a bandwidth limit, where the ratios are specific to our machine, it has between
-    { $lowest }x ({ $lowest_at }) and { $highest }x ({ $highest_at }) that throughput.
+    With small records and without a bandwidth limit, { $of } has between { $lowest }x
+    ({ $lowest_at }) and { $highest }x ({ $highest_at }) that throughput. These ratios are specific
+    to our machine.
 ycsb-consequence-behind =
     For small records that are only read, { $over } is thus a better choice than { $of }. Direct
     reads cannot change that, because they apply only from 4 KiB upwards.
