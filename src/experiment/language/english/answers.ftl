@@ -169,7 +169,7 @@ thesis-note-responses =
 thesis-note-bound =
     At those of our points that have at least 200 kB and at most 70 Mbit/s, the write latency is
     { $low }x to { $high }x the time of the transfers to all nodes. A write on an idle link waits
-    only for a quorum, so a point with very few writes can lie below that time.
+    only for a quorum, and can take less than that time.
 
 ## The comparison with the FlexRaft paper
 

@@ -287,15 +287,19 @@ ycsb-updates-ahead =
 ycsb-scans =
     Workload E is slow in both systems, because each scan reads many records. { $of } completes
     { $value } and { $over } { $over_value }, a ratio of { $range }x.
-ycsb-against-other-behind = { $of } leads { $over } in no workload, with { $range }x its throughput.
-ycsb-against-other = Against { $over }, the ratio is { $range }x.
+ycsb-against-other-behind =
+    With these records, { $of } leads { $over } in no workload, and has { $range }x its throughput.
+ycsb-against-other = With these records, { $of } has { $range }x the throughput of { $over }.
 ycsb-large-records =
     With records of { $of_value_bytes } and { $of_read_from }, { $of } has between { $lowest }x
     ({ $lowest_at }) and { $highest }x ({ $highest_at }) the throughput of { $over }.
+ycsb-large-against-other =
+    Against { $over }, the ratio for these larger records lies between { $lowest }x ({ $lowest_at })
+    and { $highest }x ({ $highest_at }).
 ycsb-unlimited =
     With small records and without a bandwidth limit, { $of } has between { $lowest }x
-    ({ $lowest_at }) and { $highest }x ({ $highest_at }) that throughput. These ratios are specific
-    to our machine.
+    ({ $lowest_at }) and { $highest }x ({ $highest_at }) the throughput of { $over }. These ratios
+    are specific to our machine.
 ycsb-consequence-behind =
     For small records that are only read, { $over } is thus a better choice than { $of }. Direct
     reads cannot change that, because they apply only from 4 KiB upwards.
@@ -341,8 +345,11 @@ rivals-any-node =
     This route also gives { $range }x the throughput of { $over }, whose writes all enter at the
     leader.
 rivals-unsaturated = The clients do not saturate it, so these are lower bounds.
+rivals-same-route =
+    On the same route, { $over } reaches { $over_value }, which leaves erasure coding a ratio of
+    { $range }x.
 rivals-spread =
-    Replication can spread its writes too. A store that keeps { $of_spread_copies } copies, on
+    Replication can also spread its copies. A store that keeps only { $of_spread_copies } copies, on
     different nodes for different keys, has a calculated bound of { $of_spread_bound }, against
     { $of_bound } for { $of }. We did not measure such a store. It has as many spare copies as the
     code has parity shards, but stays available only while a majority of a key's copies is up.
@@ -366,7 +373,8 @@ rivals-storage-instead = { $of } needs { $range }x the storage of { $over }.
 rivals-verdict-writes-ahead =
     { $of } pays off against { $over } where a link limits writes of { $of_value_bytes }.
 rivals-verdict-reads-behind =
-    Where nodes must gather shards to serve reads, { $over } is the better choice.
+    If clients only read, and nodes must gather shards for them, { $over } has the higher
+    throughput.
 rivals-summary =
     With { $of_value_bytes } values and { $of_rate_mbit } per node, { $of } has { $range }x the
     write throughput of { $over }.
@@ -378,9 +386,8 @@ rivals-summary-any-node = { $of } reaches { $value }, against { $over_value } fo
 rivals-summary-any-node-other =
     This route has { $range }x the throughput of { $over }, which reaches { $over_value }.
 rivals-summary-spread =
-    We did not measure replication that likewise spreads its writes, with { $of_spread_copies }
-    copies per key, of which a majority must be up. Its calculated bound is { $of_spread_bound },
-    and that of { $of } is { $of_bound }.
+    We did not measure a store that spreads only { $of_spread_copies } copies of each key across the
+    nodes. Its calculated bound is { $of_spread_bound }, and that of { $of } is { $of_bound }.
 rivals-summary-spread-tolerance = Such a store also tolerates fewer failures.
 rivals-summary-reads =
     For uncached reads at any node, { $of } has { $range }x the throughput of { $over }.
@@ -407,10 +414,11 @@ packet-loss-other-stalls =
 packet-loss-any-node = { $of } keeps { $kept }, and ends at { $last_value }.
 packet-loss-machine = At { $of_loss_percent } loss, the CPU or the disk limits that system.
 packet-loss-consequence-ahead = { $of } keeps its lead over { $over } at every loss rate.
-packet-loss-no-delay = These links add no delay, which makes retransmissions unusually cheap.
+packet-loss-no-delay = These links add no delay.
 packet-loss-delay =
-    With { $at }, each retransmission also costs a round trip. { $of } then has { $first }x the
-    throughput of { $over } at { $first_at } and { $last }x at { $last_at }.
+    With { $at }, each retransmission also costs a round trip. With that delay and { $of_clients },
+    { $of } has { $first }x the throughput of { $over } at { $first_at } and { $last }x at
+    { $last_at }.
 packet-loss-situation-highest = Highest write throughput at { $loss_percent } packet loss
 
 failures-healthy =
@@ -444,8 +452,8 @@ failures-flexraft =
     { $of }, which lowers k to fit the nodes that are up, has { $range }x the throughput of
     { $over } with { $at }.
 failures-reads =
-    In reads, { $of } has { $first }x the throughput of { $over } with { $first_at }, and { $last }x
-    with { $last_at }.
+    For reads, we use { $of_read_from }. { $of } then has { $first }x the throughput of { $over }
+    with { $first_at }, and { $last }x with { $last_at }.
 failures-summary-loss =
     Most of the gain in writes ends with the first failure, which cuts the speedup of { $of } from
     { $first }x to { $last }x.
@@ -507,6 +515,9 @@ regions-summary-behind =
     latency.
 regions-summary =
     Across three continents, { $of } has { $range }x the median write latency of { $over }.
+regions-summary-hybrid =
+    { $of }, which may send further shards to near nodes, has { $range }x the latency of { $over }
+    there.
 regions-situation-continents = Lowest write latency across three continents
 
 thesis-summary-ahead =
