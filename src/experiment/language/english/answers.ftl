@@ -141,7 +141,7 @@ thesis-tally = { $reproduced ->
 }
 thesis-differs =
     Where { $thesis } finds that { $finding }, we measure { $ratio } the latency of replication at
-    the points that we repeat.
+    the points behind that finding.
 thesis-processing =
     The difference lies in processing, and not in the network. At { $bandwidth }, the transfers of a
     coded write of { $size } need { $bound }. In { $thesis }, that write takes { $their_coded } and

@@ -166,7 +166,9 @@ value-size-headers-instead =
 value-size-consequence =
     At { $first_at }, the speedup is already { $first }x, which is within 15 % of the model, so
     values of that size get most of the gain.
-value-size-against-other = Across all sizes, { $of } has { $range }x the throughput of { $over }.
+value-size-against-other =
+    With limited bandwidth and across all sizes, { $of } has { $range }x the throughput of
+    { $over }.
 value-size-any-node =
     Any-node writes, which apply from 4 KiB upwards, give { $range }x the throughput of { $over }.
 value-size-unlimited =
@@ -242,7 +244,7 @@ backends-encoding-uncertain =
     The coding library should matter only where its time is a notable part of a write. On one core
     and with shards of { $at }, { $of }, the default library of DistKV, encodes { $value }, which is
     { $range }x the speed of { $over }. The trials vary too much to establish that difference.
-backends-encoding-against-simd = It has { $range }x the encoding speed of { $over }.
+backends-encoding-against-simd = { $of } has { $range }x the encoding speed of { $over }.
 backends-fixed-cost =
     In decoding, its lead over { $over } falls from { $first }x at { $first_at } to { $last }x at
     { $last_at }.
@@ -255,7 +257,7 @@ backends-stage =
     with { $over }.
 backends-cpu-time-level =
     Its CPU time per write, { $value } against { $over_value }, shows no clear difference. At this
-    value size, the choice between these two libraries is therefore secondary to that of the
+    value size, the choice between { $of } and { $over } is therefore secondary to that of the
     protocol.
 backends-cpu-time =
     Its whole CPU time per write is { $value } against { $over_value }, so the choice between these
@@ -301,8 +303,8 @@ ycsb-unlimited =
     ({ $lowest_at }) and { $highest }x ({ $highest_at }) the throughput of { $over }. These ratios
     are specific to our machine.
 ycsb-consequence-behind =
-    For small records that are only read, { $over } is thus a better choice than { $of }. Direct
-    reads cannot change that, because they apply only from 4 KiB upwards.
+    For small records that are only read, { $over } is a better choice than { $of }. Direct reads
+    cannot change that, because they apply only from 4 KiB upwards.
 ycsb-situation-reads = Highest throughput for reads of { $value_bytes } records (YCSB C)
 ycsb-situation-updates =
     Highest throughput for reads and updates of { $value_bytes } records (YCSB A)
@@ -359,7 +361,9 @@ rivals-reads =
     { $over_link_per_user_byte }, so { $of } has { $range }x the read throughput of { $over }.
 rivals-reads-instead =
     With reads at any node, { $of } has { $range }x the read throughput of { $over }.
-rivals-direct-reads = If clients fetch the shards themselves, the ratio is { $range }x.
+rivals-direct-reads =
+    If its clients fetch the shards themselves, it reaches { $value }, or { $range }x the
+    { $over_value } of { $over }.
 rivals-latency =
     A single client sees a median write latency of { $value } with { $of }, and of { $over_value }
     with { $over }, whose leader's link it already saturates.
@@ -454,6 +458,7 @@ failures-flexraft =
 failures-reads =
     For reads, we use { $of_read_from }. { $of } then has { $first }x the throughput of { $over }
     with { $first_at }, and { $last }x with { $last_at }.
+failures-reads-unexplained = We have not established why { $of } then leads.
 failures-summary-loss =
     Most of the gain in writes ends with the first failure, which cuts the speedup of { $of } from
     { $first }x to { $last }x.
