@@ -203,11 +203,12 @@ mod tests {
     }
 
     #[test]
-    fn large_amounts_have_the_units_of_axes() {
+    fn an_amount_has_the_largest_unit_that_it_reaches() {
         for (amount, unit, text) in [
             (178_442_240.0, Unit::Bytes, "178 MB"),
-            (1400.0, Unit::Bytes, "1400 B"),
-            (2500.0, Unit::Microseconds, "2.50 ms"),
+            (999.0, Unit::Bytes, "999 B"),
+            (1400.0, Unit::Bytes, "1.40 kB"),
+            (1167.0, Unit::Microseconds, "1.17 ms"),
         ] {
             assert_eq!(amount_text(amount, unit), text);
         }

@@ -244,7 +244,8 @@ backends-encoding-uncertain =
     The coding library should matter only where its time is a notable part of a write. On one core
     and with shards of { $at }, { $of }, the default library of DistKV, encodes { $value }, which is
     { $range }x the speed of { $over }. The trials vary too much to establish that difference.
-backends-encoding-against-simd = { $of } has { $range }x the encoding speed of { $over }.
+backends-encoding-against-simd =
+    Compared with { $over }, { $of } has { $range }x the encoding speed.
 backends-fixed-cost =
     In decoding, its lead over { $over } falls from { $first }x at { $first_at } to { $last }x at
     { $last_at }.
