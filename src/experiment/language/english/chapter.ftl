@@ -246,6 +246,7 @@ validation-latency-bound =
     median reaches { $median } % of it, and the range is { $lowest } % to { $highest } %. The model
     omits the processing and the sync of each operation. It therefore predicts such a latency only
     where the network dominates, and does not apply to small values on fast links.
+validation-latency-outliers = The points that it misses belong to the experiments of { $figures }.
 validation-model-limits =
     Predictions include headers and expected cache misses, and so lie below the drawn bounds. As
     network-bound points have a busy link by definition, they mainly test the model's count of
@@ -275,8 +276,9 @@ summary-scope =
 summary-table-title = Which system to choose
 summary-table-caption =
     A system is clearly behind if it trails by more than 5 % with disjoint intervals, or by more
-    than 10 % in single trials (*). The choice lists the best system and those that are not
-    clearly behind it. The runner-up is the best of the rest; others may tie with it.
+    than 10 % if the trials are too few for intervals; * marks a single trial. The choice lists the
+    best system and those that are not clearly behind it. The runner-up is the best of the rest;
+    others may tie with it.
 summary-column-situation = Situation and goal
 summary-column-choice = Choice
 summary-column-result = Result

@@ -107,8 +107,10 @@ pub fn closing(report: &Report<'_>, chapter: &Chapter<'_>, mut threats: Part) ->
 
 fn summary_part(summary: &Summary<'_>) -> Part {
     let heading = Some(Heading::new(text!("summary-title"), SUMMARY_LABEL));
-    // The first sentence repeats the introduction.
-    let paragraphs = vec![summary.sentences[1..].to_vec().into()];
+    // The first sentence repeats the introduction. The main section has a paragraph of its own.
+    let (main, further) = summary.sentences[1..].split_at(summary.first.answer.headline.len());
+    let filled = [main, further].into_iter().filter(|sentences| !sentences.is_empty());
+    let paragraphs = filled.map(|sentences| sentences.to_vec().into()).collect();
     let mut part = Part { heading, paragraphs, floats: Vec::new() };
     if summary.recommendations.is_empty() {
         return part;

@@ -1,5 +1,6 @@
 //! How well the chapter's measurements agree with the cost model, and with evidence from outside.
 
+use super::floats::reference;
 use crate::format::marks::Mark;
 use crate::format::{factor_text, fixed_text, listed};
 use crate::model::{Chapter, Report};
@@ -58,16 +59,9 @@ fn model_error(chapter: &Chapter<'_>) -> Vec<String> {
         all.iter().filter(|found| found.bottleneck == Bottleneck::RoundTrips).collect();
     let mut sentences = Vec::new();
     sentences.extend(agreement_sentence("validation-network-bound", &on_links));
-    let mut figures: Vec<&str> =
-        on_links.iter().filter(|found| !found.agrees()).map(|found| found.figure).collect();
-    figures.dedup();
-    if !figures.is_empty() {
-        let numbers: Vec<String> =
-            figures.iter().map(|id| Mark::Reference.on(&format!("fig:{id}"))).collect();
-        let figures = text!("threats-figures", count = numbers.len(), numbers = listed(&numbers));
-        sentences.push(text!("validation-outliers", figures = figures));
-    }
+    sentences.extend(outliers_sentence("validation-outliers", &on_links));
     sentences.extend(agreement_sentence("validation-latency-bound", &waiting));
+    sentences.extend(outliers_sentence("validation-latency-outliers", &waiting));
     if !sentences.is_empty() {
         sentences.push(text!("validation-model-limits"));
     }
@@ -86,6 +80,15 @@ fn agreement_sentence(id: &str, points: &[&Agreement<'_>]) -> Option<String> {
         lowest = percent(shares.iter().copied().reduce(f64::min)?),
         highest = percent(shares.iter().copied().reduce(f64::max)?),
     ))
+}
+
+/// The sentence on the figures with `points` that depart from the model, if any do.
+fn outliers_sentence(id: &str, points: &[&Agreement<'_>]) -> Option<String> {
+    let outliers = points.iter().filter(|found| !found.agrees());
+    let mut numbers: Vec<String> = outliers.map(|found| reference("fig", found.figure)).collect();
+    numbers.dedup();
+    let figures = || text!("threats-figures", count = numbers.len(), numbers = listed(&numbers));
+    (!numbers.is_empty()).then(|| text!(id, figures = figures()))
 }
 
 impl Agreement<'_> {
