@@ -2,10 +2,8 @@
 //! the committed ones differ.
 
 use super::trials_csv::{self, Content, ORIGIN};
-use crate::language;
 use crate::model::metric::table::{MEANINGS, METRICS};
 use crate::model::parameters::{Parameter, Parameters};
-use crate::spec::{BUILT_IN_CLAIMS, Experiment};
 use distkv_core::config::{Limits, Timing};
 use distkv_core::netem::LinkConfig;
 use distkv_core::transport::TransportConfig;
@@ -51,8 +49,6 @@ fn table(name: &str) -> String {
         "metrics" => ("Metric | Unit | Meaning", metrics(true)),
         "quantities" => ("Quantity | Unit | Meaning", metrics(false)),
         "columns" => ("Column | Content", columns()),
-        "experiments" => ("Name | Question | In `quick`", experiments()),
-        "claims" | "checks" => ("Name | Experiment | Statement", claims(name == "checks")),
         _ => panic!("there is no table '{name}'"),
     };
     assert!(!rows.is_empty(), "{name}");
@@ -143,25 +139,4 @@ fn columns() -> Vec<String> {
     };
     let origin = COLUMNS.iter().map(|(name, words)| format!("`{name}` | {words}."));
     origin.chain(trials_csv::columns().into_iter().filter_map(row)).collect()
-}
-
-fn experiments() -> Vec<String> {
-    let all = Experiment::built_in().unwrap();
-    let row = |one: &Experiment| {
-        let is_left_out = one.is_aside || one.profile["quick"].repeats == Some(0);
-        let quick = if is_left_out { "no" } else { "yes" };
-        Some(format!("`{}` | {} | {quick}", one.id, one.question.as_ref()?))
-    };
-    all.iter().filter_map(row).collect()
-}
-
-fn claims(are_checks: bool) -> Vec<String> {
-    let file: toml::Table = BUILT_IN_CLAIMS.parse().unwrap();
-    let row = |claim: &toml::Value| {
-        let [name, experiment, words] =
-            ["name", "experiment", "claim"].map(|key| claim[key].as_str().unwrap());
-        let is_listed = claim.get("check").is_some() == are_checks;
-        is_listed.then(|| format!("`{name}` | `{experiment}` | {}.", language::resolve(words)))
-    };
-    file["claims"].as_array().unwrap().iter().filter_map(row).collect()
 }
