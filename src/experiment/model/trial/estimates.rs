@@ -41,10 +41,15 @@ impl Parameters {
             Prediction::new(self).and_then(|prediction| prediction.ops_per_s),
             cpu_ops_per_s(self, cores),
         ];
-        let ops_per_s = limits.into_iter().flatten().reduce(f64::min).unwrap_or(SMALL_PUTS_PER_S);
+        let unmodelled = SMALL_PUTS_PER_S.min(DISK_BYTES_PER_S / of_value);
+        let ops_per_s = limits.into_iter().flatten().reduce(f64::min).unwrap_or(unmodelled);
         let seconds = self.estimated_time().saturating_sub(self.start_time()).as_secs_f64();
         let timed = if self.duration_ms > 0 && self.overwrite_rounds == 0 { seconds } else { 0.0 };
-        (loaded + timed * ops_per_s * self.put_share()) * of_value
+        let bytes_per_s = ops_per_s * self.put_share() * of_value;
+        // Whatever the store, a node writes no more than its link delivers.
+        let of_links = f64::from(self.nodes) * self.rate_mbit * 1e6 / 8.0;
+        let bytes_per_s = if of_links > 0.0 { bytes_per_s.min(of_links) } else { bytes_per_s };
+        loaded * of_value + timed * bytes_per_s
     }
 
     /// The bytes of the loaded records on all nodes together.
@@ -353,5 +358,22 @@ mod tests {
         assert!(ceph.estimated_time() > own.estimated_time() + Duration::from_secs(10));
         assert_eq!(ceph.disk_bytes() - own.disk_bytes(), 5 * 450_000_000);
         assert_eq!([ceph, own].map(|one| one.store_of_unknown_start()), [None, Some("It".into())]);
+    }
+}
+
+#[cfg(test)]
+mod tests {
+    use super::Parameters;
+    use serde_json::json;
+
+    #[test]
+    fn a_store_without_a_model_writes_no_more_than_its_links_deliver() {
+        let given = json!({
+            "store": "etcd", "nodes": 5, "rate_mbit": 8, "value_bytes": 262_144, "records": 1,
+            "read_share": 0, "duration_ms": 10_000,
+        });
+        let trial: Parameters = serde_json::from_value(given).unwrap();
+        let delivered = 5e6 * trial.estimated_time().as_secs_f64() + trial.stored_record_bytes();
+        assert!((50e6..=delivered).contains(&trial.written_bytes(2)));
     }
 }
