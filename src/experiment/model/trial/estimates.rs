@@ -359,20 +359,13 @@ mod tests {
         assert_eq!(ceph.disk_bytes() - own.disk_bytes(), 5 * 450_000_000);
         assert_eq!([ceph, own].map(|one| one.store_of_unknown_start()), [None, Some("It".into())]);
     }
-}
-
-#[cfg(test)]
-mod tests {
-    use super::Parameters;
-    use serde_json::json;
 
     #[test]
     fn a_store_without_a_model_writes_no_more_than_its_links_deliver() {
-        let given = json!({
+        let trial = trial(serde_json::json!({
             "store": "etcd", "nodes": 5, "rate_mbit": 8, "value_bytes": 262_144, "records": 1,
             "read_share": 0, "duration_ms": 10_000,
-        });
-        let trial: Parameters = serde_json::from_value(given).unwrap();
+        }));
         let delivered = 5e6 * trial.estimated_time().as_secs_f64() + trial.stored_record_bytes();
         assert!((50e6..=delivered).contains(&trial.written_bytes(2)));
     }
