@@ -8,6 +8,7 @@
 //! - 6f548c75 wrote `named-policy`, whose logs and index snapshots name the policy `flexraft`.
 //! - 8a138071 wrote `dispersal`, where followers took the long row.
 //! - 19aa13a3 (0.1.1) wrote `direct-reads`.
+//! - 5ef560c8 (0.1.2) wrote `load-curves`, whose results are two experiments of its published run.
 
 use super::start::{PROGRAM, await_status, distkv, said, set, start, until};
 use distkv_bench::BenchReport;
@@ -42,6 +43,7 @@ fn the_clusters_of_all_releases_start_with_their_rows() {
     starts_with_its_rows(&released("named-policy"), "flexraft");
     starts_with_its_rows(&released("dispersal"), "hybrid");
     starts_with_its_rows(&released("direct-reads"), "hybrid");
+    starts_with_its_rows(&released("load-curves"), "hybrid");
 }
 
 fn starts_with_its_rows(release: &Path, policy: &str) {

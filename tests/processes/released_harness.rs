@@ -55,7 +55,16 @@ fn a_run_with_parameters_behind_its_labels_resumes_and_keeps_its_cells() {
 
 #[test]
 fn a_run_of_version_0_1_1_is_redrawn_with_all_its_files_and_numbers() {
-    let (old, new) = (released("direct-reads/results"), tempfile::tempdir().unwrap());
+    is_redrawn_whole("direct-reads/results");
+}
+
+#[test]
+fn a_run_of_version_0_1_2_is_redrawn_with_all_its_files_and_numbers() {
+    is_redrawn_whole("load-curves/results");
+}
+
+fn is_redrawn_whole(run: &str) {
+    let (old, new) = (released(run), tempfile::tempdir().unwrap());
     let mut plot = Command::new(PROGRAM);
     let (code, said) =
         told(plot.args(["plot", "--results"]).arg(&old).arg("--out").arg(new.path()));
@@ -69,7 +78,8 @@ fn a_run_of_version_0_1_1_is_redrawn_with_all_its_files_and_numbers() {
     }
     let [before, now] = [&old, new.path()]
         .map(|dir| serde_json::from_str::<Value>(&read(dir, Path::new("results.json"))).unwrap());
-    assert!(before["points"][0]["peak"]["ops_per_s"]["value"].is_number(), "{before}");
+    let has_peak = |point: &Value| point["peak"]["ops_per_s"]["value"].is_number();
+    assert!(before["points"].as_array().unwrap().iter().any(has_peak), "{before}");
     assert_contains(&now, &before, "results.json");
 }
 
@@ -86,6 +96,11 @@ fn assert_contains(new: &Value, old: &Value, path: &str) {
             for (index, item) in items.iter().enumerate() {
                 assert_contains(&new[index], item, &format!("{path}/{index}"));
             }
+        }
+        // The order of a sum may change its last digit.
+        Value::Number(number) => {
+            let (old, new) = (number.as_f64().unwrap(), new.as_f64().expect(path));
+            assert!((new - old).abs() <= 1e-12 * old.abs(), "{path}: {new} was {old}");
         }
         _ => assert_eq!(new, old, "{path}"),
     }

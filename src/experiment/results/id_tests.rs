@@ -8,13 +8,14 @@ use serde_json::{Value, json};
 use std::path::Path;
 
 /// The folders of stored runs, and the number of trials in each.
-const RUNS: [(&str, usize); 10] = [
+const RUNS: [(&str, usize); 11] = [
     ("results/published", 3191),
     ("results/published/kernel-links", 108),
     ("results/published/other-stores", 33),
     ("tests/released/direct-reads/results", 6),
     ("tests/released/dispersal/results", 3),
     ("tests/released/labelled", 2),
+    ("tests/released/load-curves/results", 63),
     ("tests/released/named-policy/results", 2),
     ("tests/released/results-2", 1),
     ("tests/released/results-budget", 24),

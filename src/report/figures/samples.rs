@@ -17,19 +17,19 @@ pub fn built_in(ids: &[&str]) -> (Vec<Experiment>, Vec<Figure>) {
     with_figures(Experiment::built_in().unwrap(), ids)
 }
 
-/// The same for experiments of the published run, which have further kinds of figures.
-pub fn published(ids: &[&str]) -> (Vec<Experiment>, Vec<Figure>) {
-    with_figures(published_experiments(""), ids)
+/// The same for experiments of release 0.1.2, which have further kinds of figures.
+pub fn released(ids: &[&str]) -> (Vec<Experiment>, Vec<Figure>) {
+    with_figures(released_experiments(), ids)
+}
+
+pub fn released_experiments() -> Vec<Experiment> {
+    let copies = "../../tests/released/load-curves/results/definitions/experiments";
+    Experiment::all_in(&Path::new(env!("CARGO_MANIFEST_DIR")).join(copies)).unwrap()
 }
 
 /// The directory `folder` of the published runs.
 pub fn published_run(folder: &str) -> PathBuf {
     Path::new(env!("CARGO_MANIFEST_DIR")).join("../../results/published").join(folder)
-}
-
-pub fn published_experiments(folder: &str) -> Vec<Experiment> {
-    let copies = published_run(folder).join("definitions/experiments");
-    Experiment::all_in(&copies).unwrap()
 }
 
 fn with_figures(mut experiments: Vec<Experiment>, ids: &[&str]) -> (Vec<Experiment>, Vec<Figure>) {

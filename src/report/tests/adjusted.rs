@@ -2,7 +2,7 @@
 
 use super::lookup::{figure, line_of_policy, points, policies, policy, sentence, write_figures};
 use super::synthetic::{built_in, gallery, under_profile};
-use crate::figures::samples::{figures_of, published_experiments};
+use crate::figures::samples::{figures_of, released_experiments};
 use crate::figures::{Figure, Panel, diagnostics};
 use crate::format::table::{Field, PageLayout};
 use crate::model::FigureReport;
@@ -128,7 +128,7 @@ fn built_in_figures_select_nothing_in_vain_and_a_missing_baseline_is_reported() 
     let experiments = Experiment::built_in().unwrap();
     let (_, results) = built_in("paper");
     assert_eq!(unmatched(&experiments, &results), Vec::<String>::new());
-    let mut experiments = published_experiments("");
+    let mut experiments = released_experiments();
     experiments.retain(|experiment| experiment.id == "E19");
     let (_, mut results) = under_profile(experiments.clone(), "paper");
     results.retain(|result| {
@@ -142,7 +142,7 @@ fn built_in_figures_select_nothing_in_vain_and_a_missing_baseline_is_reported() 
 
 #[test]
 fn a_profile_with_fewer_points_is_reported_as_narrower_than_its_files() {
-    let mut experiments = published_experiments("");
+    let mut experiments = released_experiments();
     experiments.retain(|experiment| ["E1", "E7"].contains(&experiment.id.as_str()));
     let mut run = experiments.clone();
     for file in &mut run {

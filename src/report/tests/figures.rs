@@ -5,7 +5,7 @@ use super::lookup::{
     write_paper,
 };
 use super::synthetic::{built_in, gallery, under_profile};
-use crate::figures::samples::{figures_of, published_experiments};
+use crate::figures::samples::{figures_of, released_experiments};
 use crate::figures::{AxisValue, Figure, FigureError, Plot, Row, build_all};
 use crate::points::PointTable;
 use crate::render::plot::Theme;
@@ -136,7 +136,7 @@ fn legends_have_the_words_of_a_paper_and_points_have_no_marks() {
     );
     let mut wording = vec![format!("{}: {}", size.id, size.legend().join(" | "))];
 
-    let (experiments, mut results) = under_profile(published_experiments(""), "paper");
+    let (experiments, mut results) = under_profile(released_experiments(), "paper");
     for result in results.iter_mut().filter(|result| result.trial.config.store == "etcd") {
         result.provenance.store_version = Some("etcd Version: 3.4.23".to_owned());
     }

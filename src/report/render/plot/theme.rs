@@ -290,11 +290,11 @@ fn distinct_styles(indices: &[StyleIndex]) -> Vec<SeriesStyle> {
 #[cfg(test)]
 mod tests {
     use super::*;
-    use crate::figures::samples::published;
+    use crate::figures::samples::released;
 
     /// The id of its figure, the name and the style of each series of these experiments.
     fn styles(ids: &[&str]) -> Vec<(String, String, SeriesStyle)> {
-        let (experiments, figures) = published(ids);
+        let (experiments, figures) = released(ids);
         let theme = Theme::new(&figures, &experiments);
         let mut styles = Vec::new();
         for figure in &figures {

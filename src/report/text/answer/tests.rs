@@ -5,7 +5,7 @@ use crate::analysis::contrast::OfferedLoad;
 use crate::analysis::dataset::Condition;
 use crate::analysis::samples::{LossSweep, THREE_SITES};
 use crate::figures::build_all;
-use crate::figures::samples::{published_experiments, published_run};
+use crate::figures::samples::published_run;
 use crate::format::marks::without_marks;
 use crate::points::PointTable;
 use crate::trials::Trial;
@@ -196,7 +196,7 @@ fn a_named_block_has_its_numbers_whether_or_not_its_sentence_applies() {
 
 #[test]
 fn a_sentence_about_throughput_is_not_filled_from_a_figure_of_latency() {
-    let (experiments, mut figures) = crate::figures::samples::published(&["E4"]);
+    let (experiments, mut figures) = crate::figures::samples::released(&["E4"]);
     figures.retain(|figure| figure.id == "e4-p99");
     let of_latency = plain(&answer_from(&experiments[0], &figures, &[]));
     assert!(of_latency.contains("p99 write latency"), "{of_latency}");
@@ -214,7 +214,8 @@ fn answers_of_the_published_runs() {
         let path = published_run(folder).join("trials");
         let mut results = TrialResult::read_noting(&path, &|_| ()).unwrap();
         // The built-in experiments have the names of the run's files as their ids.
-        for copy in published_experiments(folder) {
+        let copies = published_run(folder).join("definitions/experiments");
+        for copy in Experiment::all_in(&copies).unwrap() {
             for result in results.iter_mut().filter(|result| result.trial.experiment == copy.id) {
                 copy.name().clone_into(&mut result.trial.experiment);
             }

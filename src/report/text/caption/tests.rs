@@ -1,7 +1,7 @@
 //! Tests of captions and methods.
 
 use super::*;
-use crate::figures::samples::{add_third_repeat, built_in, experiment, figure, published, results};
+use crate::figures::samples::{add_third_repeat, built_in, experiment, figure, released, results};
 use distkv_experiment::quantity::{PUT, UNPLANNED_ELECTIONS};
 use distkv_experiment::sample::sample;
 use distkv_experiment::{StoredLatency, TrialResult};
@@ -93,7 +93,7 @@ fn built_in_captions_are_short_and_have_no_raw_parameters() {
 
 #[test]
 fn captions_say_when_storage_was_measured_and_which_baseline_a_code_has() {
-    let (_, figures) = published(&["E3", "E4"]);
+    let (_, figures) = released(&["E3", "E4"]);
     let find = |id: &str| figures.iter().find(|figure| figure.id == id).unwrap();
     let loaded = Caption::new(find("e3-disk")).body;
     assert!(loaded.contains("after loading") && !loaded.contains("overwrites"), "{loaded}");
@@ -131,7 +131,7 @@ fn names_replace_a_whole_caption() {
 
 #[test]
 fn the_setup_defines_only_the_mechanisms_that_occur() {
-    let (_, figures) = published(&["E4"]);
+    let (_, figures) = released(&["E4"]);
     let setup = |id: &str| shared_setup(figures.iter().filter(|figure| figure.id == id));
     assert!(setup("e4-gain-any").contains("With any-node writes"));
     assert!(!setup("e4-gain").contains("any-node"));
