@@ -1,4 +1,4 @@
-# DistKV for a machine that does not run Linux; see docs/getting-started.md.
+# DistKV for a machine that does not run Linux; see docs/installation.md.
 FROM rust:1-bookworm AS build
 WORKDIR /distkv
 COPY . .

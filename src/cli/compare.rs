@@ -25,7 +25,7 @@ pub struct CompareArgs {
     pub first: PathBuf,
     /// Results directory of the second run
     pub second: PathBuf,
-    /// Compare only the predictions, whose ratios carry over to other machines and profiles
+    /// Compare only the predictions, which have the same points in every profile
     #[arg(long, conflicts_with_all = ["again", "metric", "threshold", "prices"])]
     pub claims: bool,
     /// List all points and predictions, and not only those that have changed

@@ -9,7 +9,7 @@ use std::path::Path;
 use std::process::Command;
 
 /// A part of a command, what replaces it, and why. A command is not run if nothing does.
-const CHANGES: [(&str, Option<&str>, &str); 17] = [
+const CHANGES: [(&str, Option<&str>, &str); 18] = [
     ("docker ", None, "needs an engine and a registry"),
     ("distkv sweep", Some("distkv sweep --dry-run"), "takes five minutes; sweep.rs runs one"),
     ("cargo run --release -- reproduce", Some("distkv reproduce --dry-run"), "takes 12 minutes"),
@@ -28,8 +28,13 @@ const CHANGES: [(&str, Option<&str>, &str); 17] = [
     ("--duration 10", Some("--duration 1 -p recordcount=100"), "takes 10 s"),
     ("distkv reproduce --only", Some("distkv reproduce --dry-run --only"), "takes minutes"),
     ("distkv reproduce --code", Some("distkv reproduce --dry-run --code"), "takes minutes"),
+    (
+        "distkv reproduce --experiments",
+        Some("distkv reproduce --dry-run --experiments"),
+        "takes minutes; study.rs runs the tutorial",
+    ),
     ("distkv compare", None, "needs a run; published.rs compares one"),
-    ("pdflatex", None, "needs a sweep; sweep.rs compiles the study"),
+    ("pdflatex", None, "needs a run; study.rs compiles the tutorial"),
     ("redis-cli -h 10.0.0.9", Some("redis-cli -u redis://10.0.0.9:6379"), "has a port of its own"),
 ];
 

@@ -1,6 +1,6 @@
 //! A study of one's own, from `distkv init` to its translated chapter.
 
-use super::start::{PROGRAM, told};
+use super::start::{PROGRAM, missing, told};
 use std::fs;
 use std::path::Path;
 use std::process::Command;
@@ -14,9 +14,9 @@ fn distkv(dir: &Path, line: &str, code: i32) -> String {
     said
 }
 
-/// The first block of this `language` that follows `heading` on the page about studies.
-fn example(heading: &str, language: &str) -> String {
-    let page = fs::read_to_string("docs/study.md").unwrap();
+/// The first block of this `language` that follows `heading` on a `page` of the manual.
+fn example(page: &str, heading: &str, language: &str) -> String {
+    let page = fs::read_to_string(page).unwrap();
     let (_, rest) = page.split_once(heading).unwrap();
     let (_, rest) = rest.split_once(&format!("```{language}\n")).unwrap();
     rest.split("```").next().unwrap().to_owned()
@@ -27,9 +27,13 @@ fn the_study_of_the_manual_is_planned() {
     let dir = tempfile::tempdir().unwrap();
     let (dir, study) = (dir.path(), dir.path().join("my-study"));
     distkv(dir, "init my-study", 0);
-    fs::write(study.join("study.toml"), example("## Choosing the sections", "toml")).unwrap();
-    fs::write(study.join("my-reads.toml"), example("## A section of your own", "toml")).unwrap();
-    fs::write(study.join("text.ftl"), example("## Editing or translating", "ftl")).unwrap();
+    for (file, heading, language) in [
+        ("study.toml", "## Choosing the sections", "toml"),
+        ("my-reads.toml", "## A section of your own", "toml"),
+        ("text.ftl", "## Editing or translating", "ftl"),
+    ] {
+        fs::write(study.join(file), example("docs/study.md", heading, language)).unwrap();
+    }
     assert!(distkv(dir, "init my-study", 0).contains("study.toml: kept"));
     let plan = distkv(dir, "reproduce --experiments my-study --profile paper --dry-run", 0);
     let names = plan.lines().filter_map(|line| line.split(' ').next());
@@ -39,6 +43,26 @@ fn the_study_of_the_manual_is_planned() {
     fs::write(study.join("text.ftl"), "\nrivals-storage = { $speedup }").unwrap();
     let said = distkv(dir, "reproduce --experiments my-study/study.toml --dry-run", 1);
     assert!(said.contains("text.ftl, line 2: '$speedup'"), "{said}");
+}
+
+#[test]
+#[ignore = "long"]
+fn the_tutorial_ends_in_a_pdf() {
+    let dir = tempfile::tempdir().unwrap();
+    let dir = dir.path();
+    let block = |heading, language| example("docs/getting-started.md", heading, language);
+    let command = |heading, language| block(heading, language).replace("distkv ", "");
+    distkv(dir, &command("## 2.", ""), 0);
+    fs::write(dir.join("my-study/study.toml"), block("## 2.", "toml")).unwrap();
+    distkv(dir, &format!("{} --set target=sim --set repeats=1", command("## 3.", "")), 0);
+    assert!(distkv(dir, &command("## 4.", "sh"), 0).contains("leader's link"));
+    fs::write(dir.join("thesis.tex"), block("## 5.", "latex")).unwrap();
+    for is_last in [false, true] {
+        let latex = Command::new("pdflatex").arg("thesis.tex").current_dir(dir).output();
+        let Ok(output) = latex else { return missing("pdflatex is not installed") };
+        let said = String::from_utf8_lossy(&output.stdout);
+        assert!(output.status.success() && !(is_last && said.contains("undefined")), "{said}");
+    }
 }
 
 #[test]

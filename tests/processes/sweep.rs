@@ -1,7 +1,7 @@
 //! A user's own question, from an empty folder: sweeps, short experiment files, and plots of
 //! benchmarks.
 
-use super::start::{PROGRAM, missing, told, until};
+use super::start::{PROGRAM, told, until};
 use distkv_experiment::TrialResult;
 use distkv_experiment::metric::Metric;
 use std::fs;
@@ -137,25 +137,6 @@ fn results_of_benchmarks_are_drawn_side_by_side() {
     assert!(labels[0].starts_with("old") && labels[1].starts_with("new (dry run)"), "{labels:?}");
     assert!(!folder.read("figures/bench-get.tex").contains("nodes"));
     assert!(folder.run("plot figures/bench-get.csv", 1).contains("no result of 'distkv bench"));
-}
-
-#[test]
-#[ignore = "long"]
-fn the_worked_study_of_the_manual_ends_in_a_pdf() {
-    let page = fs::read_to_string("docs/sweep.md").unwrap();
-    let (page, _) = page.split_once("## Options").unwrap();
-    let document = page.split("```").find_map(|block| block.strip_prefix("latex")).unwrap();
-    let folder = Folder::with("thesis.tex", document);
-    let commands: Vec<&str> =
-        page.lines().filter_map(|line| line.strip_prefix("distkv ")).collect();
-    let [sweep] = commands[..] else { panic!("{commands:?}") };
-    folder.run(&format!("{sweep} --set target=sim --set repeats=1 --set records=8"), 0);
-    for file in ["thesis.tex", "study/paper/appendix.tex"] {
-        let latex = Command::new("pdflatex").arg(file).current_dir(&folder.0).output();
-        let Ok(output) = latex else { return missing("pdflatex is not installed") };
-        let said = String::from_utf8_lossy(&output.stdout);
-        assert!(output.status.success() && said.contains(".pdf (1 page"), "{file}: {said}");
-    }
 }
 
 #[test]
