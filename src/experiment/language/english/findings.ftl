@@ -354,8 +354,9 @@ rivals-same-route =
 rivals-spread =
     Replication can also spread its copies. A store that keeps only { $of_spread_copies } copies, on
     different nodes for different keys, has a calculated bound of { $of_spread_bound }, against
-    { $of_bound } for { $of }. We did not measure such a store. It has as many spare copies as the
-    code has parity shards, but stays available only while a majority of a key's copies is up.
+    { $of_bound } for { $of }. This section does not measure such a store. It has as many spare
+    copies as the code has parity shards, but stays available only while a majority of a key's
+    copies is up.
 rivals-reads =
     Erasure coding pays for its writes in its reads. Because nodes must gather shards, the busiest
     link carries { $of_link_per_user_byte } bytes for each byte that the cluster serves, against
@@ -391,8 +392,9 @@ rivals-summary-any-node = { $of } reaches { $value }, against { $over_value } fo
 rivals-summary-any-node-other =
     This route has { $range }x the throughput of { $over }, which reaches { $over_value }.
 rivals-summary-spread =
-    We did not measure a store that spreads only { $of_spread_copies } copies of each key across the
-    nodes. Its calculated bound is { $of_spread_bound }, and that of { $of } is { $of_bound }.
+    In this setting, we did not measure a store that spreads only { $of_spread_copies } copies of each
+    key across the nodes. Its calculated bound is { $of_spread_bound }, and that of { $of } is
+    { $of_bound }.
 rivals-summary-spread-tolerance = Such a store also tolerates fewer failures.
 rivals-summary-reads =
     For uncached reads at any node, { $of } has { $range }x the throughput of { $over }.

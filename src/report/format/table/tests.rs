@@ -145,3 +145,11 @@ fn systems_that_do_not_fit_side_by_side_become_rows() {
     assert!(tex.contains("\n & 0 KiB & 1 KiB \\\\\n"), "{tex}");
     assert_eq!(tex.matches("Chain replication").count(), 9);
 }
+
+#[test]
+fn a_page_with_only_the_last_and_narrower_band_uses_all_its_columns() {
+    let pages = systems_table(&["no loss"], 30, 7).pages();
+    let most_cells = |page: &String| page.lines().map(|line| line.matches('&').count()).max();
+    assert!(pages.len() > 1);
+    assert!(pages.iter().all(|page| most_cells(page) == most_cells(&pages[0])), "{pages:?}");
+}

@@ -123,15 +123,18 @@ pub fn value(dataset: &Dataset<'_>, value: f64, sign: Sign) -> String {
 
 /// A scenario as it follows the word "at": `1 % packet loss and 16 KiB`.
 pub fn scenario(dataset: &Dataset<'_>, conditions: &[Condition]) -> String {
+    scenario_name(dataset, conditions).unwrap_or_else(|| text!("answer-this-point"))
+}
+
+/// The conditions of a scenario, or else the only value of the x axis.
+pub fn scenario_name(dataset: &Dataset<'_>, conditions: &[Condition]) -> Option<String> {
     if !conditions.is_empty() {
         let texts: Vec<String> = conditions.iter().map(|part| condition(dataset, part)).collect();
-        return listed(&texts);
+        return Some(listed(&texts));
     }
     let x_axis = dataset.x_axis();
-    match Condition::from_axis(x_axis, 0) {
-        Some(x) if !x_axis.key.is_empty() && x_axis.values.len() == 1 => condition(dataset, &x),
-        Some(_) | None => text!("answer-this-point"),
-    }
+    let x = Condition::from_axis(x_axis, 0)?;
+    (!x_axis.key.is_empty() && x_axis.values.len() == 1).then(|| condition(dataset, &x))
 }
 
 /// The `conditions` as adverbials: `in workload A with 8 clients`. It is empty without any.

@@ -67,8 +67,10 @@ impl Builder {
         let first = &datasets[0];
         let selected: Vec<usize> =
             (0..first.scenarios.len()).filter(|scenario| first.is_at(*scenario, at)).collect();
-        if let [only] = selected[..] {
-            self.corner = phrases::scenario(first, &first.scenarios[only]);
+        if let [only] = selected[..]
+            && let Some(name) = phrases::scenario_name(first, &first.scenarios[only])
+        {
+            self.corner = name;
         } else if quantities.len() == 1 {
             // Panels of a single quantity are named after their conditions.
             self.corner = quantities.into_iter().collect();

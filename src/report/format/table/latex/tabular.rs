@@ -313,6 +313,8 @@ impl Setter<'_> {
         for (column, &width) in columns.clone().zip(&self.widths[1..]) {
             cells.push(Cell::wrapped(&self.grid.value_headings[column], width, Role::ValueHeading));
         }
+        // The rules of a table end too early if its last column occurs only within a span.
+        cells.resize_with(self.widths.len(), || Cell::wrapped("", 0.0, Role::Label));
         block.push(&Block::row(cells));
         block.push(&Block::separator("\\midrule"));
         block
