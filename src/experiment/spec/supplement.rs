@@ -7,6 +7,7 @@ use super::defaults::PointSource;
 use super::study::Study;
 use super::{Experiment, Profile, SpecError, Values, first_round};
 use crate::model::metric::Metric;
+use crate::text;
 use serde::Deserialize;
 use std::collections::BTreeMap;
 
@@ -40,7 +41,7 @@ impl Experiment {
         let supplement = Self {
             file: main.file.clone(),
             id: id_of(main.short_id()),
-            title: format!("{}, further predictions", main.title),
+            title: text!("supplement-of-section", title = &main.title),
             order: main.order,
             supplement_of: Some(main.id.clone()),
             repeats: first_round(),

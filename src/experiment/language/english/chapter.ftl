@@ -208,6 +208,7 @@ supplement-title = Supplementary results
 supplement-prefix = S
 supplement-without-figures = The evaluation contains all figures of this run.
 supplement-further-figures = Further figures: { $title }
+supplement-of-section = { $title }, further predictions
 latex-list-title = DistKV: measured figures
 latex-figure = Figure
 latex-table = Table

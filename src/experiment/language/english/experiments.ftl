@@ -87,6 +87,38 @@ flexraft-paper-question = Does the simulation agree with published measurements 
 flexraft-paper-claim = From 1 MiB upwards, the ratios between the policies' write latencies are within 10 % of those that the FlexRaft paper measured on five cloud servers.
 flexraft-paper-latency-figure = Simulated and published write latency by value size
 
+## The experiment kernel-links
+
+kernel-links-title = The network emulator against kernel traffic shaping
+kernel-links-question = Does the network emulator agree with kernel traffic shaping?
+kernel-links-claim =
+    Where the cluster is network-bound, throughput and median latency agree within 10 % at nine out
+    of ten points.
+kernel-links-throughput-figure = Throughput with the emulator relative to kernel shaping
+kernel-links-latency-figure = Median latency with the emulator relative to kernel shaping
+kernel-links-repair-figure = Repair time with the emulator relative to kernel shaping
+kernel-links-y-label = emulator / kernel shaping
+kernel-links-one-writer = Writes, 1 client
+kernel-links-eight-writers = Writes, 8 clients
+kernel-links-one-writer-of-copies = Replicated writes, 1 client
+kernel-links-one-reader = Reads, 1 client
+kernel-links-eight-readers = Reads, 8 clients
+
+## The experiment other-stores
+
+other-stores-title = Other stores on the same network
+other-stores-question = Do other stores gain as much from erasure coding?
+other-stores-claim =
+    Ceph has the same speedup from erasure coding as DistKV, within 10 %. With any-node writes, EC
+    3+2 has a higher write throughput in DistKV than in Ceph.
+other-stores-remark =
+    The guarantees differ. DistKV and etcd order all writes in one log, and tolerate the failure of
+    any two of their five nodes. Ceph orders the writes of each object, waits for all nodes that
+    store it, and needs a monitor, whose bandwidth is not limited here. Three-way replication across
+    five nodes survives two disk failures, as EC 3+2 does, but tolerates only one node failure.
+other-stores-catch-otherwise = EC 3+2 tolerates one node failure in Ceph, and two in DistKV.
+other-stores-throughput-figure = Write throughput of DistKV, Ceph and etcd
+
 ## The experiment load-balancer
 
 load-balancer-title = Load balancer overhead
@@ -165,7 +197,8 @@ slow-disk-catch-2-otherwise = The default policy, Hybrid, then has { $ratio }x t
 slow-disk-throughput-figure = Write throughput with slow disks
 slow-disk-throughput-figure-x-label = added sync latency
 slow-disk-situation =
-    Highest write throughput with { $value_bytes } values if one disk is 10 ms slower
+    Highest write throughput with { $value_bytes } values if one disk is 10 ms slower, given enough
+    clients
 slow-disk-none = none
 slow-disk-one-disk = 10 ms on one disk
 slow-disk-some-syncs = 10 ms on 1 % of syncs
