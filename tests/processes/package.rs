@@ -20,7 +20,7 @@ fn the_archive_is_complete_and_its_program_works() {
         "grep '^tokio 1.* MIT$' unpacked/LICENSE-LIBRARIES.txt",
         "grep 'Copyright (c) Tokio Contributors' unpacked/LICENSE-LIBRARIES.txt",
         "distkv --version",
-        "distkv plot --results unpacked/results/published/other-stores --out drawn",
+        "distkv plot --results unpacked/results/published --only other-stores --out drawn",
         "distkv cluster --nodes 3",
         "distkv kv put hello world",
         "distkv kv get hello",

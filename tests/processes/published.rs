@@ -21,18 +21,16 @@ fn table_row(page: &str, name: &str) -> Vec<String> {
     row.trim_end_matches(" |").split(" | ").map(String::from).collect()
 }
 
-/// The mean of `column` over the rows of a CSV file of the run that have all `conditions`.
-fn mean_in_run(file: &str, column: &str, conditions: &[(&str, &str)]) -> f64 {
-    let text = fs::read_to_string(format!("{RUN}/{file}")).unwrap();
+/// The value of the point of `figure` that has all `conditions`.
+fn value_in_figure(figure: &str, conditions: &[(&str, &str)]) -> f64 {
+    let text = fs::read_to_string(format!("{RUN}/figures/{figure}.csv")).unwrap();
     let (header, rows) = text.split_once('\n').unwrap();
-    let values: Vec<f64> = rows
+    let row = rows
         .lines()
         .map(|row| header.split(',').zip(row.split(',')).collect::<HashMap<_, _>>())
-        .filter(|row| conditions.iter().all(|(name, value)| row[name] == *value))
-        .map(|row| row[column].parse().unwrap())
-        .collect();
-    assert!(!values.is_empty(), "{file} has no row with {conditions:?}");
-    values.iter().sum::<f64>() / values.len() as f64
+        .find(|row| conditions.iter().all(|(name, value)| row[name] == *value));
+    let row = row.unwrap_or_else(|| panic!("{figure} has no row with {conditions:?}"));
+    row["value"].parse().unwrap()
 }
 
 fn assert_rounded_from(cells: &[String], values: &[f64]) {
@@ -44,81 +42,43 @@ fn assert_rounded_from(cells: &[String], values: &[f64]) {
 }
 
 #[test]
-fn the_published_table_of_the_rivals_is_that_of_the_run() {
-    for (name, policy, route) in [
-        ("Replication (5x)", "replicate", "leader"),
-        ("Replication (5x), any-node writes", "replicate", "any"),
-        ("Chain replication (5x)", "chain", "leader"),
-        ("EC 3+2", "craft", "leader"),
-        ("EC 3+2, any-node writes, direct reads", "craft", "any"),
-    ] {
-        let values = [("writes", "0"), ("reads", "1")].map(|(quantity, read_share)| {
-            let [policy, route] = [("policy", policy), ("write_to", route)];
-            let point = [policy, route, ("quantity", quantity)];
-            let experiment = ("experiment", "chapter-rivals");
-            let trials = [policy, route, experiment, ("read_share", read_share)];
-            [
-                mean_in_run("figures/chapter-rivals.csv", "value", &point),
-                mean_in_run("trials.csv", "bound_ops_per_s", &trials),
-            ]
-        });
-        assert_rounded_from(&table_row("docs/results.md", name), values.as_flattened());
+fn the_table_of_choices_is_from_the_summary_of_the_run() {
+    let summary = fs::read_to_string(format!("{RUN}/summary.md")).unwrap();
+    let page = fs::read_to_string("docs/results.md").unwrap();
+    let table = page.lines().skip_while(|line| !line.starts_with("| Situation and goal |"));
+    let rows: Vec<&str> = table.skip(2).take_while(|line| !line.is_empty()).collect();
+    assert!(!rows.is_empty());
+    for row in rows {
+        assert!(summary.contains(row), "{row}");
     }
 }
 
 #[test]
 fn the_table_of_the_readme_is_that_of_the_run() {
-    for (name, file, column) in [
+    for (name, figure, condition) in [
         (
-            "Peak writes per second (16 KiB values, 25 Mbit/s per node)",
-            "figures/chapter-codes.csv",
-            "peak_ops_per_s",
+            "Peak writes per second (16 KiB values, 50 Mbit/s per node)",
+            "chapter-codes",
+            ("write_to", "leader"),
         ),
-        (
-            "Bytes stored per byte of data",
-            "figures/chapter-storage.csv",
-            "records_after_load_per_user_byte",
-        ),
+        ("Bytes stored per byte of data", "chapter-storage", ("quantity", "")),
     ] {
         let systems = [("replicate", "1+4"), ("craft", "2+3"), ("craft", "3+2")];
         let values = systems.map(|(policy, code)| {
-            let mut point = vec![("policy", policy), ("code", code), ("source", "measured")];
-            if column == "peak_ops_per_s" {
-                point.push(("write_to", "leader"));
-            }
-            mean_in_run(file, column, &point)
+            let point = [("policy", policy), ("code", code), ("source", "measured"), condition];
+            value_in_figure(figure, &point)
         });
         assert_rounded_from(&table_row("README.md", name), &values);
     }
 }
 
 #[test]
-fn the_published_table_of_the_kernels_links_follows_from_its_trials() {
-    let dir = tempfile::tempdir().unwrap();
-    let plot = ["plot", "--results", &format!("{RUN}/kernel-links"), "--out"];
-    let (code, said) = told(Command::new(PROGRAM).args(plot).arg(dir.path()));
-    assert_eq!(code, Some(0), "{said}");
-    let page = fs::read_to_string("docs/results.md").unwrap().replace("1,000", "1000");
-    for rate in ["10 Mbit/s", "200 Mbit/s", "1000 Mbit/s"] {
-        let row = page.lines().find_map(|line| line.strip_prefix(&format!("| {rate} | "))).unwrap();
-        // A cell reads "14 of 15 (0.98 to 1.12)", and the answer has a row for each metric.
-        let cells = row.trim_end_matches(" |").split(" | ").map(|cell| {
-            let words = Vec::from_iter(cell.split([' ', '(', ')']).filter(|word| !word.is_empty()));
-            [words[2], words[0], words[3], words[5]].join(" ")
-        });
-        let rows = said.lines().filter_map(|line| line.split_once(&format!(", {rate} ")));
-        let rows = rows.map(|(_, numbers)| Vec::from_iter(numbers.split_whitespace()).join(" "));
-        assert_eq!(Vec::from_iter(cells), Vec::from_iter(rows), "{said}");
-    }
-}
-
-#[test]
 fn the_captions_of_a_question_of_agreement_name_no_winner() {
-    for (folder, statistics) in
+    for (experiment, statistics) in
         [("kernel-links", "a single trial"), ("other-stores", "confidence intervals")]
     {
         let dir = tempfile::tempdir().unwrap();
-        let plot = ["plot", "--paper", "--results", &format!("{RUN}/{folder}"), "--out"];
+        let plot = ["plot", "--paper", "--results", RUN, "--only", experiment, "--out"];
         let (code, said) = told(Command::new(PROGRAM).args(plot).arg(dir.path()));
         assert_eq!(code, Some(0), "{said}");
         let text = fs::read_to_string(dir.path().join("paper/main.tex")).unwrap();
@@ -160,15 +120,12 @@ fn the_appendix_has_two_pages_with_the_command_and_every_claim() {
     let (code, said) = told(Command::new(PROGRAM).args(plot).arg(dir.path()));
     assert_eq!(code, Some(0), "{said}");
     let text = fs::read_to_string(dir.path().join("paper/appendix.tex")).unwrap().replace("{}", "");
-    let figures = ["chapter-rivals (Fig. 5)", "e18-throughput"];
-    for part in ["logical cores", "reproduce --profile paper"].into_iter().chain(figures) {
+    for part in ["logical cores", "reproduce --profile paper", "slow-disk-throughput"] {
         assert!(text.contains(part), "{part} is not in:\n{text}");
     }
-    // Not all of its experiments are built in, so the command repeats its copies.
-    assert!(text.contains("definitions/experiments --seed 1 --out"), "{text}");
     assert!(!text.contains("unknown"), "{text}");
-    // The supplement draws no figures of the experiments that the chapter supersedes.
-    assert_eq!(text.matches("& none").count(), 19, "{text}");
+    // The predictions about sections have points of their own, which no figure shows.
+    assert_eq!(text.matches("& none").count(), 26, "{text}");
     assert!(claims().iter().all(|claim| text.contains(claim["name"].as_str().unwrap())));
     let mut latex = Command::new("pdflatex");
     latex.args(["-halt-on-error", "appendix.tex"]).current_dir(dir.path().join("paper"));

@@ -63,6 +63,17 @@ fn a_run_of_version_0_1_2_is_redrawn_with_all_its_files_and_numbers() {
     is_redrawn_whole("load-curves/results");
 }
 
+#[test]
+fn the_appendix_repeats_experiments_that_are_no_longer_built_in_from_their_copies() {
+    let out = tempfile::tempdir().unwrap();
+    let mut plot = Command::new(PROGRAM);
+    plot.args(["plot", "--paper", "--results"]).arg(released("load-curves/results"));
+    let (code, said) = told(plot.arg("--out").arg(out.path()));
+    assert_eq!(code, Some(0), "{said}");
+    let text = fs::read_to_string(out.path().join("paper/appendix.tex")).unwrap().replace("{}", "");
+    assert!(text.contains("definitions/experiments --seed 1"), "{text}");
+}
+
 fn is_redrawn_whole(run: &str) {
     let (old, new) = (released(run), tempfile::tempdir().unwrap());
     let mut plot = Command::new(PROGRAM);

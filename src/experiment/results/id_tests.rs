@@ -8,10 +8,8 @@ use serde_json::{Value, json};
 use std::path::Path;
 
 /// The folders of stored runs, and the number of trials in each.
-const RUNS: [(&str, usize); 11] = [
-    ("results/published", 3191),
-    ("results/published/kernel-links", 108),
-    ("results/published/other-stores", 33),
+const RUNS: [(&str, usize); 9] = [
+    ("results/published", 2849),
     ("tests/released/direct-reads/results", 6),
     ("tests/released/dispersal/results", 3),
     ("tests/released/labelled", 2),

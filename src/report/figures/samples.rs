@@ -27,9 +27,9 @@ pub fn released_experiments() -> Vec<Experiment> {
     Experiment::all_in(&Path::new(env!("CARGO_MANIFEST_DIR")).join(copies)).unwrap()
 }
 
-/// The directory `folder` of the published runs.
-pub fn published_run(folder: &str) -> PathBuf {
-    Path::new(env!("CARGO_MANIFEST_DIR")).join("../../results/published").join(folder)
+/// The directory of the published run.
+pub fn published_run() -> PathBuf {
+    Path::new(env!("CARGO_MANIFEST_DIR")).join("../../results/published")
 }
 
 fn with_figures(mut experiments: Vec<Experiment>, ids: &[&str]) -> (Vec<Experiment>, Vec<Figure>) {

@@ -33,7 +33,7 @@ const NAMING_COMMANDS: &str = "label ref input end includegraphics usepackage do
 #[ignore = "long"]
 fn the_chapter_has_all_its_text_from_the_catalogue() {
     let experiments = Path::new(env!("CARGO_MANIFEST_DIR")).join("../../experiments");
-    check(&published_run(""), &experiments);
+    check(&published_run(), &experiments);
 }
 
 #[test]
@@ -254,7 +254,8 @@ impl Data {
         for TrialResult { trial, provenance, .. } in
             TrialResult::read_all(&run.join("trials")).unwrap()
         {
-            texts.push(trial.experiment);
+            texts.extend([trial.experiment, trial.config.label, trial.config.store]);
+            texts.extend(strings(&serde_json::json!(trial.config.shaper)));
             texts.extend(strings(&serde_json::json!(provenance)));
             texts.extend(provenance.crate_versions.into_keys());
         }

@@ -207,26 +207,16 @@ fn a_sentence_about_throughput_is_not_filled_from_a_figure_of_latency() {
 /// The published trials are real data for every built-in question.
 #[test]
 #[ignore = "long"]
-fn answers_of_the_published_runs() {
+fn answers_of_the_published_run() {
     let experiments = Experiment::built_in().unwrap();
+    let results = TrialResult::read_noting(&published_run().join("trials"), &|_| ()).unwrap();
+    let trials = Trial::from_results(&results);
+    let figures = build_all(&experiments, &PointTable::new(&trials)).unwrap();
     let mut text = String::new();
-    for folder in ["", "kernel-links", "other-stores"] {
-        let path = published_run(folder).join("trials");
-        let mut results = TrialResult::read_noting(&path, &|_| ()).unwrap();
-        // The built-in experiments have the names of the run's files as their ids.
-        let copies = published_run(folder).join("definitions/experiments");
-        for copy in Experiment::all_in(&copies).unwrap() {
-            for result in results.iter_mut().filter(|result| result.trial.experiment == copy.id) {
-                copy.name().clone_into(&mut result.trial.experiment);
-            }
-        }
-        let trials = Trial::from_results(&results);
-        let figures = build_all(&experiments, &PointTable::new(&trials)).unwrap();
-        for experiment in &experiments {
-            if figures.iter().any(|figure| figure.experiment == experiment.id) {
-                let answer = answer_from(experiment, &figures, &trials);
-                text += &format!("{}\n{}\n", experiment.question.as_ref().unwrap(), plain(&answer));
-            }
+    for experiment in &experiments {
+        if figures.iter().any(|figure| figure.experiment == experiment.id) {
+            let answer = answer_from(experiment, &figures, &trials);
+            text += &format!("{}\n{}\n", experiment.question.as_ref().unwrap(), plain(&answer));
         }
     }
     insta::assert_snapshot!(text);
