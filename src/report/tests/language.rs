@@ -249,17 +249,22 @@ struct Data {
 
 impl Data {
     fn of(run: &Path, files: &BTreeMap<PathBuf, String>) -> Self {
-        let mut texts = vec![DATA.to_owned()];
+        let (mut texts, mut sentences) = (vec![DATA.to_owned()], Vec::new());
         texts.extend(files.keys().map(|file| file.file_stem().unwrap().display().to_string()));
         for TrialResult { trial, provenance, .. } in
             TrialResult::read_all(&run.join("trials")).unwrap()
         {
-            texts.extend([trial.experiment, trial.config.label, trial.config.store]);
+            // The words of a phrase are data only in that phrase.
+            for name in [trial.experiment, trial.config.label, trial.config.store] {
+                let list = if name.contains(' ') { &mut sentences } else { &mut texts };
+                if !list.contains(&name) {
+                    list.push(name);
+                }
+            }
             texts.extend(strings(&serde_json::json!(trial.config.shaper)));
             texts.extend(strings(&serde_json::json!(provenance)));
             texts.extend(provenance.crate_versions.into_keys());
         }
-        let mut sentences = Vec::new();
         for reference in &REFERENCES {
             texts.extend(
                 [reference.key, reference.authors, reference.title, reference.venue]

@@ -361,12 +361,16 @@ mod tests {
     }
 
     #[test]
-    fn a_store_without_a_model_writes_no_more_than_its_links_deliver() {
+    fn a_store_without_a_model_writes_no_more_than_its_links_or_its_disk_can_take() {
         let trial = trial(serde_json::json!({
             "store": "etcd", "nodes": 5, "rate_mbit": 8, "value_bytes": 262_144, "records": 1,
             "read_share": 0, "duration_ms": 10_000,
         }));
         let delivered = 5e6 * trial.estimated_time().as_secs_f64() + trial.stored_record_bytes();
         assert!((50e6..=delivered).contains(&trial.written_bytes(2)));
+
+        let unlimited = Parameters { rate_mbit: 0.0, ..trial };
+        let of_disk = DISK_BYTES_PER_S * unlimited.estimated_time().as_secs_f64();
+        assert!((10.0 * DISK_BYTES_PER_S..=of_disk).contains(&unlimited.written_bytes(2)));
     }
 }

@@ -179,3 +179,19 @@ fn figure_reference(included: &[&Figure], supporting: Option<SupportingFigure<'_
 fn minutes(seconds: Option<f64>) -> String {
     seconds.map_or_else(|| text!("number-unknown"), |seconds| fixed_text(seconds / 60.0, 1))
 }
+
+#[cfg(test)]
+mod tests {
+    use super::*;
+    use crate::figures::samples::load_curve;
+
+    #[test]
+    fn only_a_figure_of_the_chapter_has_a_number() {
+        let figure = load_curve();
+        let other = Figure { id: "other".to_owned(), ..load_curve() };
+        let supporting = Some(SupportingFigure { figure: &figure, view: View::Direct });
+        let numbered = figure_reference(&[&other, &figure], supporting);
+        assert_eq!(numbered, format!("{} (Fig. 2)", figure.id));
+        assert_eq!(figure_reference(&[&other], supporting), figure.id);
+    }
+}
