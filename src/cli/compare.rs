@@ -73,7 +73,10 @@ fn judge_claims(args: &CompareArgs) -> Result<usize, CliError> {
     let rows = compare_predictions(&args.first, &args.second, args.tolerance)?;
     let count = |agreement: Agreement| rows.iter().filter(|row| row.agreement == agreement).count();
     if count(Agreement::NotMeasured) == rows.len() {
-        bail!("the runs have no prediction in common: run the same experiments, without --set");
+        bail!(
+            "the runs have no prediction in common: measure some with 'distkv reproduce --only \
+             NAME', without --set; 'distkv reproduce --list' prints their names"
+        );
     }
     print!("{}", reproduction_table(&rows));
     if let Some(file) = &args.json {

@@ -50,8 +50,8 @@ pub struct ReproduceArgs {
     /// default point, --hosts and --set]
     #[arg(long, value_name = "DIR")]
     pub out: Option<PathBuf>,
-    /// Experiment file, directory of such files, or study of 'distkv init'; if missing, the built-in
-    /// ones are used
+    /// Experiment file, directory of such files, or study of 'distkv init'; if the default does not
+    /// exist, the built-in experiments are used
     #[arg(long, value_name = "PATH", default_value = EXPERIMENTS_DIR)]
     pub experiments: PathBuf,
     /// List the experiments with their questions and predictions, and run nothing
@@ -150,6 +150,9 @@ pub fn run(
     cancel: &CancelFlag,
 ) -> Result<(), CliError> {
     let ReproduceArgs { list, all, dry_run, wait, .. } = args;
+    if !args.experiments.exists() && args.experiments != Path::new(EXPERIMENTS_DIR) {
+        bail!("{}: no such file or directory", args.experiments.display());
+    }
     let request = Request::from(args);
     let mut defined = while_reading_input(|| Definitions::for_request(&request))?;
     if list {

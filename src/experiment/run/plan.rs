@@ -13,12 +13,11 @@ use crate::model::{parallel, quantity};
 use crate::results::atomic_file::ResultError;
 use crate::results::effort::{Efforts, budget_text, exact_budget_text};
 use crate::spec::figure::{FigureKind, FigureSpec};
-use crate::spec::folder::DEFAULT_EXPERIMENTS_DIR;
 use crate::spec::overrides::Overrides;
 use crate::spec::study::Study;
 use crate::spec::{Experiment, SpecError, kept, seed_of_repeat};
 use std::collections::{BTreeMap, BTreeSet};
-use std::path::{Path, PathBuf};
+use std::path::PathBuf;
 use std::time::Duration;
 
 /// The reason why a request cannot be planned.
@@ -115,10 +114,6 @@ impl Plan {
     ) -> Result<Self, PlanError> {
         repeat_few_sections(&mut files);
         let mut overrides = Overrides::default();
-        let path = &request.experiments;
-        if !path.exists() && path != Path::new(DEFAULT_EXPERIMENTS_DIR) {
-            notice(&format!("{}: not found; using the built-in experiments", path.display()));
-        }
         let open = files.iter().filter(|file| request.is_open(file));
         let mut open: BTreeSet<String> = open.map(|file| file.id.clone()).collect();
         let experiments =
@@ -600,7 +595,7 @@ mod tests {
 
     #[test]
     fn a_file_that_is_given_alone_runs_whole_in_every_profile() {
-        let folder = Path::new(env!("CARGO_MANIFEST_DIR")).join(DEFAULT_EXPERIMENTS_DIR);
+        let folder = PathBuf::from(env!("CARGO_MANIFEST_DIR")).join("experiments");
         for (name, profile) in
             [("chapter-failures", "quick"), ("speed", "quick"), ("speed", "paper")]
         {
