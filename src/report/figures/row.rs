@@ -95,6 +95,11 @@ impl Row {
         self.notes.contains(&note)
     }
 
+    /// True if the CPU or the disk is its bottleneck.
+    pub fn is_machine_bound(&self) -> bool {
+        self.notes.iter().any(|note| note.is_machine_bottleneck())
+    }
+
     /// True if a reader must not take its value as it is.
     pub fn is_hollow(&self) -> bool {
         self.notes.iter().any(|note| Note::HOLLOW.contains(note))

@@ -1,6 +1,7 @@
 //! The evaluation chapter of a made-up run: its sections, numbers, threats and first screen.
 
 use crate::folder::{Definitions, RunFolder, Wanted};
+use distkv_experiment::TrialResult;
 use distkv_experiment::sample::sample;
 use std::fs;
 use std::path::Path;
@@ -165,4 +166,25 @@ fn the_summary_recommends_the_best_system_and_names_both_in_a_tie() {
             ["{Systems and cost", "{Is it fast?}", "{Validation", "{Summary}", "Values of 4~KiB"];
         assert_in_order(&evaluation, &parts);
     }
+}
+
+#[test]
+fn the_summary_marks_a_result_that_the_cpu_limits() {
+    let keys = "situation = [{ text = 'Large values', at = { value_bytes = 'highest' } }]";
+    let run = drawn(&[("chapter-loss", keys), ("chapter-size", keys)]);
+    let trials = run.path().join("trials");
+    for mut result in TrialResult::read_all(&trials).unwrap() {
+        if result.trial.config.policy == "replicate" {
+            result.phases[1].nodes[0].cpu_seconds = result.phases[1].seconds;
+            result.write(&trials).unwrap();
+        }
+    }
+    let folder = RunFolder::read(run.path(), Some(&run.path().join("files")), |_| true, &|_| ());
+    folder.unwrap().draw(&Wanted::default()).unwrap();
+    let summary = read(&run, "summary.md");
+    let row = summary.lines().find(|line| line.starts_with("| Large values")).unwrap();
+    assert!(
+        row.ends_with("ops/s (CPU- or disk-bound) |") && row.matches("CPU").count() == 1,
+        "{row}"
+    );
 }

@@ -285,6 +285,7 @@ summary-column-choice = Choice
 summary-column-result = Result
 summary-column-runner-up = Runner-up
 summary-single-trial = { $value }*
+summary-machine-bound = { $value } (CPU- or disk-bound)
 summary-single-trials = Some of these numbers are from single trials, as the captions of their figures say.
 summary-no-choice =
     The situation '{ $situation }' has no recommendation: its panel and its 'at' must select one

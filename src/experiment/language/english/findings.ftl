@@ -169,6 +169,9 @@ value-size-consequence =
 value-size-against-other =
     With limited bandwidth and across all sizes, { $of } has { $range }x the throughput of
     { $over }.
+value-size-other-machine =
+    With values of { $over_value_bytes }, the CPU or the disk limits { $over }, so the ratio there is
+    specific to our machine.
 value-size-any-node =
     Any-node writes, which apply from 4 KiB upwards, give { $range }x the throughput of { $over }.
 value-size-unlimited =
@@ -415,11 +418,12 @@ packet-loss-stalls =
     { $of_link_use_share } of the time, against { $over_link_use_share } with { $over }. The
     counters do not show why it idles.
 packet-loss-against-other = { $over } keeps { $reference_kept }, and ends at { $last_over_value }.
+packet-loss-other-machine = With { $over_loss_percent } loss, the CPU or the disk limits { $over }.
 packet-loss-other-stalls =
     At { $at }, the busiest link of { $over } is in use for { $over_link_use_share } of the time, so
     idle time adds to the cost of its retransmissions.
 packet-loss-any-node = { $of } keeps { $kept }, and ends at { $last_value }.
-packet-loss-machine = At { $of_loss_percent } loss, the CPU or the disk limits that system.
+packet-loss-machine = At { $of_loss_percent } loss, the CPU or the disk limits { $of }.
 packet-loss-consequence-ahead = { $of } keeps its lead over { $over } at every loss rate.
 packet-loss-no-delay = These links add no delay.
 packet-loss-delay =

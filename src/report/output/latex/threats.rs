@@ -308,8 +308,7 @@ fn is_window_bound(point: &Row) -> bool {
 
 /// False for a point whose links were saturated too.
 fn is_machine_bound(point: &Row) -> bool {
-    let was_full = point.has(Note::PEAK_OF_CORES)
-        || point.notes.iter().any(|note| note.is_machine_bottleneck());
+    let was_full = point.has(Note::PEAK_OF_CORES) || point.is_machine_bound();
     // Other processes fill the cores too, and have a paragraph of their own.
     was_full && !point.has(Note::OTHER_PROCESSES)
 }

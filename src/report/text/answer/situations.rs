@@ -8,6 +8,7 @@ use crate::analysis::recommendation::Ranking;
 use crate::analysis::selection::Selection;
 use crate::figures::fill_placeholders;
 use crate::format::alternatives;
+use distkv_experiment::quantity::Unit;
 use distkv_experiment::{Situation, Wording, text};
 
 /// A row of the summary.
@@ -54,16 +55,29 @@ fn recommendation(situation: &Situation, evidence: Evidence<'_>) -> Option<Recom
         let sign = found.row.bounded().sign();
         format!("{sign}{}", phrases::value(dataset, found.value(), Sign::Times))
     };
+    // A bottleneck limits speeds, and not the bytes that a system stores or sends.
+    let is_speed = phrases::unit(dataset) != Unit::PerByte;
+    let scoped = |found: &Observation<'_>, value: String| {
+        if is_speed && found.row.is_machine_bound() {
+            text!("summary-machine-bound", value = value)
+        } else {
+            value
+        }
+    };
     let names: Vec<String> = leading.iter().map(name).collect();
+    let best = leading[0];
+    let result = match best.row.y.trials {
+        1 => text!("summary-single-trial", value = value(best)),
+        _ => value(best),
+    };
     Some(Recommendation {
         situation: fill_placeholders(&text, &points),
         choice: alternatives(&names),
-        result: match leading[0].row.y.trials {
-            1 => text!("summary-single-trial", value = value(leading[0])),
-            _ => value(leading[0]),
-        },
+        result: scoped(best, result),
         runner_up: match next {
-            Some(next) => text!("summary-runner-up", system = name(&next), value = value(next)),
+            Some(next) => {
+                text!("summary-runner-up", system = name(&next), value = scoped(next, value(next)))
+            }
             None => text!("summary-no-runner-up"),
         },
     })

@@ -59,8 +59,7 @@ fn columns(plot: PointPlot<'_>) -> Vec<(f64, Limited)> {
     let mut rows: Vec<&Row> = plot.rows().filter(|_| has_own_bounds && is_over_rates).collect();
     rows.sort_by(|left, right| left.x.total_cmp(&right.x));
     let column = |rows: &[&Row]| {
-        let is_limited = |row: &&&Row| row.notes.iter().any(|note| note.is_machine_bottleneck());
-        let limited = match rows.iter().filter(is_limited).count() {
+        let limited = match rows.iter().filter(|row| row.is_machine_bound()).count() {
             0 => Limited::None,
             count if count < rows.len() => Limited::Some,
             _ => Limited::All,
