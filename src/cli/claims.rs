@@ -1,7 +1,7 @@
 //! `distkv claims`: decides each claim from the results of a run.
 
-use super::CliError;
 use super::output::notice;
+use super::{CliError, check_experiments_exist};
 use distkv_report::folder::RunFolder;
 use std::path::PathBuf;
 
@@ -22,6 +22,9 @@ pub struct ClaimsArgs {
 }
 
 pub fn run(args: &ClaimsArgs) -> Result<(), CliError> {
+    if let Some(path) = &args.experiments {
+        check_experiments_exist(path)?;
+    }
     let folder = RunFolder::read(&args.results, args.experiments.as_deref(), |_| true, &notice)?;
     let [claims, checks] = folder.decide()?;
     print!("{claims}");

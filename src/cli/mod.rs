@@ -133,6 +133,14 @@ pub const DEFAULT_CLUSTER_DIR: &str = "distkv-cluster";
 /// The directory of the experiment files, relative to the root of a checkout.
 pub const EXPERIMENTS_DIR: &str = distkv_experiment::folder::DEFAULT_EXPERIMENTS_DIR;
 
+/// Refuses a mistyped `--experiments`, which would select the built-in experiments.
+fn check_experiments_exist(path: &Path) -> Result<(), CliError> {
+    if !path.exists() && path != Path::new(EXPERIMENTS_DIR) {
+        bail!("{}: no such file or directory", path.display());
+    }
+    Ok(())
+}
+
 pub fn main() -> ExitCode {
     distkv_experiment::provenance::set_build(crate::build_info::describe);
     restore_name();

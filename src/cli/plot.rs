@@ -1,7 +1,7 @@
 //! `distkv plot`: draws all figures from result files alone.
 
-use super::CliError;
 use super::output::notice;
+use super::{CliError, check_experiments_exist};
 use distkv_experiment::folder::without_study_file;
 use distkv_experiment::language::Catalogue;
 use distkv_report::folder::{Drawn, RunFolder, Wanted, catalogue_of_run, draw_benchmarks};
@@ -26,8 +26,8 @@ pub struct PlotArgs {
     /// Results directory of 'distkv reproduce'
     #[arg(long, value_name = "DIR", default_value = "results/quick")]
     pub results: PathBuf,
-    /// Experiment file, or directory of such files, which define the figures; if missing, the built-in
-    /// ones are used [default: those that the run was made with]
+    /// Experiment file, or directory of such files, which define the figures [default: those that
+    /// the run was made with]
     #[arg(long, value_name = "PATH")]
     pub experiments: Option<PathBuf>,
     /// Edited or translated catalogue of text, as 'distkv init' writes it [default: text.ftl beside
@@ -92,6 +92,9 @@ fn centimetres(text: &str) -> Result<f64, InvalidLength> {
 
 /// Draws the figures and prints their answers.
 pub fn run(args: PlotArgs) -> Result<(), CliError> {
+    if let Some(path) = &args.experiments {
+        check_experiments_exist(path)?;
+    }
     let mut wanted = args.axes.wanted();
     wanted.size_cm = [args.width, args.height];
     wanted.is_grey = args.black_and_white;
@@ -153,7 +156,7 @@ mod tests {
         PlotArgs {
             files: Vec::new(),
             results: run.to_owned(),
-            experiments: Some(PathBuf::from("no-such-folder")),
+            experiments: Some(PathBuf::from(crate::cli::EXPERIMENTS_DIR)),
             out,
             text: None,
             only: only.iter().map(|name| (*name).to_owned()).collect(),

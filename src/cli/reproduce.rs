@@ -6,11 +6,10 @@ mod setting;
 pub(super) use plan_text::PlanStyle;
 
 use self::setting::SettingArgs;
-use super::CliError;
-use super::EXPERIMENTS_DIR;
 use super::output::notice;
 use super::quantity;
 use super::signals::{exit_if_signalled, while_reading_input};
+use super::{CliError, EXPERIMENTS_DIR, check_experiments_exist};
 use clap::ValueEnum;
 use distkv_bench::CancelFlag;
 use distkv_experiment::folder::without_study_file;
@@ -150,9 +149,7 @@ pub fn run(
     cancel: &CancelFlag,
 ) -> Result<(), CliError> {
     let ReproduceArgs { list, all, dry_run, wait, .. } = args;
-    if !args.experiments.exists() && args.experiments != Path::new(EXPERIMENTS_DIR) {
-        bail!("{}: no such file or directory", args.experiments.display());
-    }
+    check_experiments_exist(&args.experiments)?;
     let request = Request::from(args);
     let mut defined = while_reading_input(|| Definitions::for_request(&request))?;
     if list {

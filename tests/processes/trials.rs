@@ -368,14 +368,13 @@ fn what_cannot_be_done_as_asked_is_refused_by_the_plan() {
     std::fs::write(at("two/x.toml"), SMALL).unwrap();
     std::fs::write(at("two/x (copy).toml"), SMALL).unwrap();
     std::fs::write(at("idle.toml"), SMALL.replace("[\"craft\"]", "[]")).unwrap();
-    let refused: [(&[&str], &str); 19] = [
+    let refused: [(&[&str], &str); 18] = [
         (&["--budget", "1s"], "give at least --budget 2s"),
         (&["--budget", "30"], "as 90s, 30m or 2h"),
         (&["--precision", "0.05"], "as 5%"),
         (&["--budget", "1h", "--share", "1/2"], "cannot be used with"),
         (&["--experiments", "empty"], "empty: no experiment"),
         (&["--experiments", "gone.toml"], "gone.toml: "),
-        (&["--experiments", "my-stdy"], "my-stdy: no such file or directory"),
         (&["--experiments", "two"], "x (copy).toml"),
         (&["--experiments", "idle.toml"], "X: its axes"),
         (&["--only", "E1"], "no experiment or prediction 'E1'"),

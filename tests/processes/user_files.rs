@@ -50,6 +50,16 @@ fn an_edited_script_is_measured_again_and_its_earlier_results_stay_usable() {
 }
 
 #[test]
+fn a_mistyped_path_of_experiments_is_refused_by_every_command() {
+    let folder = own_store();
+    folder.run(REPRODUCE, 0);
+    for command in ["reproduce --dry-run", "plot --results r", "claims --results r"] {
+        let said = folder.run(&format!("{command} --experiments my-stdy"), 1);
+        assert!(said.contains("my-stdy: no such file or directory"), "{command}: {said}");
+    }
+}
+
+#[test]
 fn an_experiment_with_a_new_id_is_compared_with_its_earlier_trials_and_replaces_them() {
     let folder = own_store();
     write(&folder, "mine.toml", &OWN_STORE.replace("'mine'", "'M1'"));
