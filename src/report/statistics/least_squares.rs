@@ -1,6 +1,5 @@
 //! Linear least squares on relative errors, for observations that span orders of magnitude.
 
-use nalgebra::DMatrix;
 use statrs::distribution::{ContinuousCDF as _, StudentsT};
 use thiserror::Error;
 
@@ -54,12 +53,17 @@ impl Fit {
             return Err(FitError::TooFewPoints { needed });
         }
         // Dividing each equation by its observation makes its residual a relative error.
-        let design =
-            DMatrix::from_fn(count, term_count, |row, column| terms[row][column] / observed[row]);
-        let Solution { coefficients, variances } = solve(design.clone())?;
+        let solve_without = |omitted: Option<usize>| {
+            let rows = (0..count).filter(|row| Some(*row) != omitted);
+            let column = |term: usize| {
+                Vec::from_iter(rows.clone().map(|row| terms[row][term] / observed[row]))
+            };
+            solve(&Vec::from_iter((0..term_count).map(column)))
+        };
+        let Solution { coefficients, variances } = solve_without(None)?;
         let mut left_out = Vec::new();
         for row in 0..count {
-            left_out.push(solve(design.clone().remove_row(row))?.coefficients);
+            left_out.push(solve_without(Some(row))?.coefficients);
         }
         let error_at =
             |row: usize, coefficients: &[f64]| dot(&terms[row], coefficients) / observed[row] - 1.0;
@@ -101,27 +105,43 @@ pub fn dot(left: &[f64], right: &[f64]) -> f64 {
     left.iter().zip(right).map(|(left, right)| left * right).sum()
 }
 
-/// The coefficients with which each row of `design` comes closest to 1.
-fn solve(mut design: DMatrix<f64>) -> Result<Solution, FitError> {
-    // With columns of equal length, the test of the rank does not depend on their units.
-    let lengths: Vec<f64> = design.column_iter().map(|column| column.norm()).collect();
-    if !lengths.iter().all(|length| length.is_normal()) {
-        return Err(FitError::RankDeficient);
-    }
-    for (mut column, length) in design.column_iter_mut().zip(&lengths) {
-        column /= *length;
-    }
-    let svd = design.svd(true, true);
-    if svd.rank(SINGULAR_VALUE_MIN) < lengths.len() {
-        return Err(FitError::RankDeficient);
-    }
-    let inverse = svd.pseudo_inverse(0.0).expect("both factors were computed");
+/// The coefficients with which the sum of the `columns` comes closest to 1 in every row.
+///
+/// A coefficient depends only on the part of its column that the other columns cannot explain (the
+/// Frisch-Waugh-Lovell theorem).
+fn solve(columns: &[Vec<f64>]) -> Result<Solution, FitError> {
     let mut solution = Solution { coefficients: Vec::new(), variances: Vec::new() };
-    for (row, length) in inverse.row_iter().zip(lengths) {
-        solution.coefficients.push(row.sum() / length);
-        solution.variances.push(row.norm_squared() / length.powi(2));
+    for (index, column) in columns.iter().enumerate() {
+        let mut basis = Vec::new();
+        for other in columns[..index].iter().chain(&columns[index + 1..]) {
+            basis.push(independent_part(other, &basis)?);
+        }
+        let own = independent_part(column, &basis)?;
+        let target = residual(&vec![1.0; column.len()], &basis);
+        let variance = dot(&own, &own).recip();
+        solution.coefficients.push(dot(&own, &target) * variance);
+        solution.variances.push(variance);
     }
     Ok(solution)
+}
+
+/// The residual of `column`. Fails if it is so short that it may consist of rounding errors.
+fn independent_part(column: &[f64], basis: &[Vec<f64>]) -> Result<Vec<f64>, FitError> {
+    let part = residual(column, basis);
+    let share = (dot(&part, &part) / dot(column, column)).sqrt();
+    if share >= INDEPENDENT_SHARE_MIN { Ok(part) } else { Err(FitError::RankDeficient) }
+}
+
+/// The part of `vector` that is orthogonal to an orthogonal `basis` (modified Gram-Schmidt).
+fn residual(vector: &[f64], basis: &[Vec<f64>]) -> Vec<f64> {
+    let mut rest = vector.to_vec();
+    for direction in basis {
+        let factor = dot(&rest, direction) / dot(direction, direction);
+        for (value, step) in rest.iter_mut().zip(direction) {
+            *value -= factor * step;
+        }
+    }
+    rest
 }
 
 fn r_squared(observed: &[f64], relative_errors: &[f64]) -> f64 {
@@ -136,4 +156,35 @@ fn mean_size(values: &[f64]) -> f64 {
     values.iter().map(|value| value.abs()).sum::<f64>() / values.len() as f64
 }
 
-const SINGULAR_VALUE_MIN: f64 = 1e-9;
+const INDEPENDENT_SHARE_MIN: f64 = 1e-9;
+
+#[cfg(test)]
+mod tests {
+    use super::*;
+
+    #[test]
+    fn a_line_has_the_coefficients_and_variances_of_the_normal_equations() {
+        // The normal matrix is [[5, 4], [4, 6]], its determinant 14, and the right side [3, 4].
+        let solution = solve(&[vec![2.0, 1.0, 0.0], vec![1.0, 2.0, 1.0]]).unwrap();
+        let found = solution.coefficients.iter().chain(&solution.variances);
+        for (found, expected) in found.zip([2.0, 8.0, 6.0, 5.0]) {
+            assert!((found * 14.0 - expected).abs() < 1e-12, "{found} is not {expected}/14");
+        }
+    }
+
+    #[test]
+    fn nearly_parallel_terms_of_very_different_sizes_are_told_apart() {
+        let terms = Vec::from_iter((0..6).map(|step| vec![1e-6, 1e9 + f64::from(step) * 1e3]));
+        let observed = Vec::from_iter(terms.iter().map(|row| dot(row, &[2e6, 3e-9])));
+        let found = Fit::new(&terms, &observed).unwrap().values();
+        assert!((found[0] / 2e6 - 1.0).abs() + (found[1] / 3e-9 - 1.0).abs() < 1e-8, "{found:?}");
+    }
+
+    #[test]
+    fn a_term_that_is_zero_infinite_or_a_multiple_of_another_is_refused() {
+        for second in [[0.0; 3], [1.0, f64::INFINITY, 1.0], [0.1, 0.2, 0.3]] {
+            let solved = solve(&[vec![1.0, 2.0, 3.0], second.to_vec()]);
+            assert_eq!(solved.err(), Some(FitError::RankDeficient), "{second:?}");
+        }
+    }
+}
