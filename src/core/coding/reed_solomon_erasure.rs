@@ -5,7 +5,7 @@
 //! Other processors get the same shards from a slow loop, so that they can still salvage data and
 //! replay a simulation.
 
-use super::coder::ErasureCode;
+use super::coder::{ErasureCode, PerShard};
 use crate::types::{Code, ShardSet};
 use reed_solomon_erasure::{Field, ReedSolomon, galois_8};
 use std::fmt;
@@ -47,13 +47,22 @@ impl<F: Field<Elem = u8>> ErasureCode for Library<F> {
     }
 
     fn recover(&mut self, present: &[Option<&[u8]>], lost: ShardSet, out: &mut [&mut [u8]]) {
-        // The library must own all shards, so they are copied; the other backends need no copies.
-        let mut shards: Vec<Option<Vec<u8>>> =
-            present.iter().map(|shard| shard.map(<[u8]>::to_vec)).collect();
-        self.0.reconstruct_data(&mut shards).expect("k shards are present and equally long");
-        for (index, place) in lost.iter().zip(out) {
-            let shard = shards[usize::from(index)].as_deref();
-            place.copy_from_slice(shard.expect("every data shard is reconstructed"));
+        // The library wants to write to all shards, and copying them would add half to its time. So it
+        // reconstructs from unit vectors instead, which gives the factors of each lost shard.
+        let n = present.len();
+        let mut rows = vec![0; n * n];
+        let mut units = PerShard::new();
+        for (index, row) in rows.chunks_exact_mut(n).enumerate() {
+            row[index] = 1;
+            units.push((row, present[index].is_some()));
+        }
+        self.0.reconstruct_data(&mut units).expect("k shards are present");
+        let sources = present.iter().enumerate().filter_map(|(at, shard)| Some((at, (*shard)?)));
+        for (count, (source, shard)) in sources.take(self.0.data_shard_count()).enumerate() {
+            let multiply = if count == 0 { F::mul_slice } else { F::mul_slice_add };
+            for (index, place) in lost.iter().zip(out.iter_mut()) {
+                multiply(units[usize::from(index)].0[source], shard, place);
+            }
         }
     }
 }

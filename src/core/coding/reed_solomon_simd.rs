@@ -1,7 +1,7 @@
 //! `reed-solomon-simd`: GF(2^16) by fast transforms; shards must have an even length.
 //!
-//! Encoder and decoder are created once and reset for each value: creating one costs more than the
-//! calculation.
+//! Encoder and decoder are created once, and reset only for another length: both take long beside the
+//! calculation for short shards.
 
 use super::coder::ErasureCode;
 use crate::types::{Code, ShardSet};
@@ -11,8 +11,9 @@ use std::fmt;
 pub(super) struct Library {
     k: usize,
     m: usize,
-    encoder: Option<ReedSolomonEncoder>,
-    decoder: Option<ReedSolomonDecoder>,
+    /// Each with the length of the shards for which it is set up.
+    encoder: Option<(ReedSolomonEncoder, usize)>,
+    decoder: Option<(ReedSolomonDecoder, usize)>,
 }
 
 impl Library {
@@ -24,15 +25,12 @@ impl Library {
 impl ErasureCode for Library {
     fn encode(&mut self, data: &[&[u8]], parity: &mut [&mut [u8]]) {
         let shard_bytes = data[0].len();
-        let encoder = match &mut self.encoder {
-            Some(encoder) => {
-                encoder.reset(self.k, self.m, shard_bytes).expect(FITS);
-                encoder
-            }
-            place @ None => {
-                place.insert(ReedSolomonEncoder::new(self.k, self.m, shard_bytes).expect(FITS))
-            }
-        };
+        let new =
+            || (ReedSolomonEncoder::new(self.k, self.m, shard_bytes).expect(FITS), shard_bytes);
+        let (encoder, set_up_bytes) = self.encoder.get_or_insert_with(new);
+        if std::mem::replace(set_up_bytes, shard_bytes) != shard_bytes {
+            encoder.reset(self.k, self.m, shard_bytes).expect(FITS);
+        }
         for shard in data {
             encoder.add_original_shard(shard).expect(FITS);
         }
@@ -44,15 +42,12 @@ impl ErasureCode for Library {
 
     fn recover(&mut self, present: &[Option<&[u8]>], lost: ShardSet, out: &mut [&mut [u8]]) {
         let shard_bytes = out[0].len();
-        let decoder = match &mut self.decoder {
-            Some(decoder) => {
-                decoder.reset(self.k, self.m, shard_bytes).expect(FITS);
-                decoder
-            }
-            place @ None => {
-                place.insert(ReedSolomonDecoder::new(self.k, self.m, shard_bytes).expect(FITS))
-            }
-        };
+        let new =
+            || (ReedSolomonDecoder::new(self.k, self.m, shard_bytes).expect(FITS), shard_bytes);
+        let (decoder, set_up_bytes) = self.decoder.get_or_insert_with(new);
+        if std::mem::replace(set_up_bytes, shard_bytes) != shard_bytes {
+            decoder.reset(self.k, self.m, shard_bytes).expect(FITS);
+        }
         for (index, shard) in present.iter().enumerate() {
             let Some(shard) = shard else { continue };
             if index < self.k {
