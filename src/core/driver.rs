@@ -226,8 +226,9 @@ impl<D: Disk> NodeDriver<D> {
         if self.replica.is_leader() && (is_large || self.replica.is_receiving()) {
             return false;
         }
-        // Peers would take the silence of a long wait for a queue on the link.
-        if self.sync_took >= LONG_SYNC {
+        // Peers would take the silence of a long wait for a queue on the link, or for a failure. Any
+        // sync may turn out long, and beside a long round trip, waking a thread costs nothing either.
+        if self.sync_took >= LONG_SYNC || self.replica.has_far_member() {
             return false;
         }
         let is_quick = self.sync_took < QUICK_SYNC && bytes < QUICK_BYTES_MIN;

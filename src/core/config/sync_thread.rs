@@ -18,7 +18,8 @@ pub enum SyncThread {
     Auto,
     /// The same syncs as `SharedCores`, plus the leader's syncs that cover several values.
     OwnCores,
-    /// Large or slow syncs, and syncs that cover several values on a slow disk.
+    /// Large or slow syncs, syncs that cover several values on a slow disk, and all syncs of a node
+    /// with a distant member.
     SharedCores,
     /// All syncs.
     Always,

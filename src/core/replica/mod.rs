@@ -584,7 +584,7 @@ impl Replica {
         self.admit_waiting(now);
         // On a local network, gathers and entry nodes are full only when something else is slow.
         let waits = self.is_write_at_limit()
-            || self.paxos.health().links.has_far_member()
+            || self.has_far_member()
                 && (self.entry.has_waiting() && self.paxos.spreading().is_entry_window_open()
                     || self.reads.lacks_room(&self.config.cluster.limits));
         if let Some(since) = std::mem::replace(&mut self.waits_since, waits.then_some(now)) {

@@ -48,6 +48,11 @@ impl Replica {
         self.transport.has_partials()
     }
 
+    /// True if the path to some member is long.
+    pub(crate) fn has_far_member(&self) -> bool {
+        self.paxos.health().links.has_far_member()
+    }
+
     /// Hits and misses of the cache of decoded values.
     #[must_use]
     pub const fn cache_counts(&self) -> (u64, u64) {

@@ -61,6 +61,18 @@ fn every_repeat_has_its_leader_at_its_site_and_a_chain_that_passes_near_nodes_fi
 }
 
 #[test]
+fn a_rare_long_sync_does_not_depose_a_distant_leader() {
+    let lines = "delay_ms = 10\nclients = 2\nrecords = 4\nvalue_bytes = 1000\nduration_ms = 30000\n\
+        disk_tail_ms = 900\ndisk_tail_percent = 0.5";
+    let elections = |sync_thread| {
+        let run = run("replicate", &format!("{lines}\nsync_thread = '{sync_thread}'"));
+        run.numbers.get(quantity::UNPLANNED_ELECTIONS).copied()
+    };
+    assert!(elections("never").is_some(), "a leader that waits for such a sync is deposed");
+    assert_eq!(elections("auto"), None);
+}
+
+#[test]
 fn every_repeat_fails_the_same_nodes_and_its_bound_knows_them() {
     for seed in 0..4 {
         let lines = format!("{SITES}\nnodes = 3\nfailed_nodes = 1\nrecords = 4\nseed = {seed}");

@@ -30,3 +30,6 @@ pub(crate) fn failed(reason: impl std::fmt::Display) -> TrialError {
 
 /// The beginning of the reason why a trial on a full disk does not count.
 pub(crate) const DISK_FULL: &str = "the disk filled up";
+
+/// The beginning of the reason why a trial whose leader has left its site does not count.
+pub(crate) const LEADER_MOVED: &str = "the leader was in";

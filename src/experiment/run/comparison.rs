@@ -11,7 +11,7 @@ use crate::machine::restrictions::{OtherPrograms, withheld};
 use crate::machine::suspension::{SUSPENDED, watched};
 use crate::machine::{disk, guard, provenance};
 use crate::measure::TrialLauncher;
-use crate::model::error::{DISK_FULL, TrialError};
+use crate::model::error::{DISK_FULL, LEADER_MOVED, TrialError};
 use crate::model::facts::HostFacts;
 use crate::model::result::{CALIBRATION_KEY, PEAK_PHASE};
 use crate::model::result::{
@@ -231,16 +231,15 @@ impl<'a> Runner<'a> {
         std::fs::rename(file, &kept).map_err(|source| RunError::Io { path: kept, source })
     }
 
-    /// Measures `trials` together, and again if the run was suspended meanwhile, or if the disk
-    /// filled up and has room again. The spoilt attempts are kept as invalid results. None if the
-    /// run was cancelled.
+    /// Measures `trials` together, and again if the run was suspended meanwhile, if a stall has moved
+    /// a leader to another site, or if the disk filled up and has room again. The spoilt attempts are
+    /// kept as invalid results. None if the run was cancelled.
     fn measure_unspoilt(&mut self, trials: &[&Trial]) -> Result<Option<Vec<TrialEnd>>, RunError> {
         for _ in 1..ATTEMPTS {
             let ends = self.measure(trials)?;
             let results = || ends.iter().flatten().flatten();
             let mut reasons = results().flat_map(|result| &result.invalid_reasons);
-            let is_spoilt =
-                |why: &&String| why.starts_with(SUSPENDED) || why.starts_with(DISK_FULL);
+            let is_spoilt = |why: &&String| SPOILERS.iter().any(|start| why.starts_with(start));
             let Some(why) = reasons.find(is_spoilt) else { return Ok(ends) };
             if guard::check_space(self.out, needed_bytes(trials)).is_err() {
                 return Ok(ends);
@@ -368,6 +367,8 @@ impl<'a> Runner<'a> {
 }
 
 const ATTEMPTS: u32 = 3;
+/// The beginnings of the reasons for which a trial is repeated at once.
+const SPOILERS: [&str; 3] = [SUSPENDED, LEADER_MOVED, DISK_FULL];
 
 fn needed_bytes(trials: &[&Trial]) -> u64 {
     guard::needed_together(trials.iter().map(|trial| &trial.config))

@@ -5,7 +5,8 @@
 //!
 //! How a trial runs is up to the launcher. A valid result with the trial's id is reused, unless it is
 //! [`outdated`]. A trial with an invalid result is run again. A failed trial is kept as a result with
-//! the reason. One that was suspended, or whose disk filled up, is repeated at once.
+//! the reason. One that was suspended, whose leader left its site or whose disk filled up is repeated
+//! at once.
 
 mod admission;
 pub mod agent;

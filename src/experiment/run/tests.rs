@@ -1,7 +1,7 @@
 //! Tests of the runner, with a launcher that starts nothing.
 
 use super::*;
-use crate::model::error::{DISK_FULL, TrialError};
+use crate::model::error::{DISK_FULL, LEADER_MOVED, TrialError};
 use crate::model::result::{OUTDATED, Provenance, SET_ASIDE, TrialOutcome, TrialResult};
 use crate::model::sample::sample;
 use crate::model::trial::Parameters;
@@ -14,7 +14,7 @@ struct Fake {
     runs: usize,
     cancel_at: Option<usize>,
     fail_at: Option<usize>,
-    full_at: Option<usize>,
+    spoilt_at: Option<(usize, &'static str)>,
 }
 
 impl TrialLauncher for Fake {
@@ -33,8 +33,8 @@ impl TrialLauncher for Fake {
         if self.fail_at == Some(self.runs) {
             return Err(TrialError::Failed("no leader".to_owned()));
         }
-        if self.full_at == Some(self.runs) {
-            return Err(TrialError::Failed(DISK_FULL.to_owned()));
+        if let Some((_, why)) = self.spoilt_at.filter(|(at, _)| *at == self.runs) {
+            return Err(TrialError::Failed(why.to_owned()));
         }
         let phases = sample("E1", 0, trial.clone(), 900).phases;
         Ok(TrialOutcome { phases, ..TrialOutcome::default() })
@@ -176,13 +176,15 @@ fn results_of_another_machine_are_counted_and_measured_again_on_request() {
 }
 
 #[test]
-fn a_trial_whose_disk_filled_up_is_kept_as_invalid_and_repeated() {
-    let out = tempfile::tempdir().unwrap();
-    let mut fake = Fake { full_at: Some(2), ..Fake::default() };
-    let tally = run(&mut fake, out.path(), Reuse::Current).unwrap();
-    assert_eq!((fake.runs, tally.run, tally.invalid), (TRIALS + 1, TRIALS, 0));
-    let set_aside = TrialResult::read_all(&out.path().join(SET_ASIDE)).unwrap();
-    assert_eq!(set_aside[0].invalid_reasons, [DISK_FULL]);
+fn a_trial_whose_disk_filled_up_or_whose_leader_moved_is_kept_as_invalid_and_repeated() {
+    for why in [DISK_FULL, LEADER_MOVED] {
+        let out = tempfile::tempdir().unwrap();
+        let mut fake = Fake { spoilt_at: Some((2, why)), ..Fake::default() };
+        let tally = run(&mut fake, out.path(), Reuse::Current).unwrap();
+        assert_eq!((fake.runs, tally.run, tally.invalid), (TRIALS + 1, TRIALS, 0));
+        let set_aside = TrialResult::read_all(&out.path().join(SET_ASIDE)).unwrap();
+        assert_eq!(set_aside[0].invalid_reasons, [why]);
+    }
 }
 
 #[test]

@@ -210,7 +210,7 @@ impl Replica {
         }
         let (limits, reads) = (&self.config.cluster.limits, &self.reads);
         let (bytes, limit) = (row_bytes(key, entry), self.paxos.read_limit());
-        let is_far = self.paxos.health().links.has_far_member() && limit.is_of_long_path();
+        let is_far = self.has_far_member() && limit.is_of_long_path();
         // The read counts twice among those that wait: it is unconfirmed, and open.
         let waiting = reads.count() + 2;
         let has_room = waiting <= limits.waiting_requests / 2

@@ -99,7 +99,7 @@ impl PlainTrial<'_> {
         Ok((steps, best))
     }
 
-    /// Measures one step, whose rounds are expected to take `round`. None if the load has driven the
+    /// Measures one step, whose rounds are expected to take `round`. None if the load drives the
     /// cluster out of the trial's conditions, such as its leader to another site.
     fn measure_step(
         &mut self,
@@ -125,13 +125,17 @@ impl PlainTrial<'_> {
             self.phase(Phase::Run, &once, false)?;
         }
         let problem_count = self.invalid.len();
-        let measured = self.measure_whole(&config)?;
-        if self.invalid.len() > problem_count {
+        for attempt in 0..STEP_ATTEMPTS {
+            // The same keys would be cached by now.
+            let config = PhaseConfig { seed: config.seed.wrapping_add(attempt), ..config.clone() };
+            let measured = self.measure_whole(&config)?;
+            if self.invalid.len() == problem_count {
+                return Ok(Some(self.curve_phase(measured, clients)));
+            }
             self.invalid.truncate(problem_count);
             self.restore_leader()?;
-            return Ok(None);
         }
-        Ok(Some(self.curve_phase(measured, clients)))
+        Ok(None)
     }
 
     /// Measures the `best` step for as long as the run, in slices if the compared trials allow it. None
@@ -244,6 +248,8 @@ const VIRTUAL: Effort = Effort {
     step_operations: 200,
     peak_rounds: 16,
 };
+/// A single stall of the machine must not end a curve below its peak.
+const STEP_ATTEMPTS: u64 = 2;
 /// A slice of the peak has at least so many rounds.
 const SLICE_ROUNDS: u32 = 20;
 const SHORT_ROUND: Duration = Duration::from_millis(25);

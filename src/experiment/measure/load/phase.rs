@@ -3,7 +3,7 @@
 use super::PlainTrial;
 use crate::hosts::BegunPhase;
 use crate::measure::faults::FaultedTarget;
-use crate::model::error::{DISK_FULL, TrialError, failed};
+use crate::model::error::{DISK_FULL, LEADER_MOVED, TrialError, failed};
 use crate::model::quantity;
 use crate::model::result::{Leadership, NodeResources};
 use crate::model::trial::Front;
@@ -75,7 +75,7 @@ impl PlainTrial<'_> {
         {
             let site = layout.site_of(u8::try_from(leader.node).unwrap_or(0));
             if site != layout.leader {
-                self.invalid.push(format!("the leader was in {site}, not in {}", layout.leader));
+                self.invalid.push(format!("{LEADER_MOVED} {site}, not in {}", layout.leader));
                 return;
             }
         }

@@ -3,6 +3,7 @@
 use super::*;
 use crate::machine::times::MachineTimes;
 use crate::model::curve::Curve;
+use crate::model::error::LEADER_MOVED;
 use crate::model::remarks;
 use crate::model::result::{Leadership, NodeResources, TrialResult};
 use crate::model::sample::sample;
@@ -374,6 +375,27 @@ fn a_run_whose_leader_is_at_another_site_is_invalid() {
     trial.normalise();
     let invalid = |leader| outcome(&mut FakeStore::new([false; 2], &[(leader, 1)]), &trial).invalid;
     assert!(invalid(0).is_empty() && invalid(1).len() == 1, "{:?}", invalid(1));
+}
+
+#[test]
+fn one_move_of_the_leader_has_the_trial_repeated_or_leaves_its_peak_right() {
+    let (sites, code) = ("east-us,japan-east,west-europe".to_owned(), "2+1".to_owned());
+    let mut trial = Parameters { sites, nodes: 3, code, peak: true, ..trial(&[]) };
+    trial.normalise();
+    let mut valid_count = 0;
+    // The leader is away at one of the times at which the trial asks for it.
+    for asked_before in 0..24 {
+        let leaders = [vec![(0, 1); asked_before], vec![(1, 2), (0, 3)]].concat();
+        let mut tested = FakeStore::new([false; 2], &leaders);
+        tested.target.at_once = 16;
+        let TrialOutcome { phases, invalid, .. } = outcome(&mut tested, &trial);
+        assert!(invalid.iter().all(|why| why.starts_with(LEADER_MOVED)), "{invalid:?}");
+        if invalid.is_empty() {
+            assert_eq!(phases[2].clients(), Some(16), "moved after {asked_before} questions");
+            valid_count += 1;
+        }
+    }
+    assert!(valid_count >= 16, "{valid_count}");
 }
 
 #[test]
