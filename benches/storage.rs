@@ -6,11 +6,11 @@
 
 use bytes::Bytes;
 use criterion::{BenchmarkId, Criterion, Throughput, criterion_group, criterion_main};
+use distkv_bench::targets::floor::RawFile;
 use distkv_core::storage::{Log, LogOptions};
 use distkv_core::types::{
     Ballot, Code, Digest, Epoch, Protection, Record, Shard, Slot, ValueId, ValueMeta,
 };
-use distkv_experiment::RawFile;
 use distkv_store::system::FileDisk;
 use std::io::Write as _;
 use std::time::Duration;

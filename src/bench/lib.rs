@@ -12,6 +12,7 @@
 #![cfg_attr(test, allow(clippy::unwrap_used, clippy::cast_possible_truncation))]
 
 mod cancel;
+pub mod coding;
 pub mod dates;
 mod engine;
 mod metrics;
@@ -27,18 +28,18 @@ pub use engine::{measure_phase, run_phase};
 pub use metrics::details::PhaseDetails;
 pub use metrics::latencies::value_at_percentile;
 pub use metrics::latencies::{
-    HistogramError, Latencies, LatencySummary, decode_histogram, encode_histogram,
+    HistogramError, Latencies, LatencySummary, decode_histogram, encode_histogram, recorded_values,
 };
 pub use metrics::measurement::nearest_count;
 pub use metrics::measurement::{Measurement, Timing, counter};
 pub use metrics::series::{KindPoint, SeriesPoint};
 pub use metrics::staleness::{Ages, Watched};
 pub use metrics::steady;
-pub use output::call::Call;
 pub use output::history::{HistoryError, HistoryWriter};
 pub use output::history_file::{ReadError, read_file, read_lines};
 pub use output::hlog::{IntervalLogError, LogUnit, write_interval_log};
 pub use output::merge::MergeError;
+pub use output::recorder::{HistoryRecorder, RecordedTarget};
 pub use output::report::WarmupReport;
 pub use output::report::{BenchReport, ErrorCount, MetricReport, PhaseReport};
 pub use targets::target::{

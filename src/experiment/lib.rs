@@ -62,6 +62,5 @@ pub use spec::{
     BUILT_IN, BUILT_IN_CLAIMS, BUILT_IN_PRICES, DiskFailures, Experiment, PROFILES, SpecError,
     figure, folder, kept, panel, seed_of_repeat, sets_repeats,
 };
-pub use systems::floor::raw_file::RawFile;
 pub use systems::processes::let_lead;
 pub use systems::stores::{ExternalStore, Running};

@@ -440,7 +440,8 @@ fn reports_survive_json_and_keep_whole_histograms() {
     let mut target = MemoryTarget::new();
     run(&mut target, &workload, Phase::Load, &config(1, 1));
     let phase = run(&mut target, &workload, Phase::Run, &config(1, 500));
-    let histogram = decode_histogram(phase.metrics[0].histogram.as_ref().unwrap()).unwrap();
+    let histogram =
+        decode_histogram(&phase.metrics[0].histogram.as_ref().unwrap().to_string()).unwrap();
     assert_eq!(histogram.len(), count(&phase, OperationKind::Read));
     assert!(decode_histogram("not one").is_err());
     let mut hlog = Vec::new();

@@ -80,7 +80,7 @@ impl TryFrom<String> for Latencies {
     type Error = HistogramError;
 
     fn try_from(text: String) -> Result<Self, HistogramError> {
-        decode_histogram(text).map(Self::from)
+        decode_histogram(&text).map(Self::from)
     }
 }
 
@@ -146,16 +146,23 @@ pub fn value_at_percentile(histogram: &Histogram<u64>, percent: f64) -> u64 {
     histogram.value_at_quantile((rank - 0.5) / count)
 }
 
+/// The highest value of each bucket that is not empty, with its count. Unlike the library's generic
+/// iterator, this function is optimised also when the report calls it.
+pub fn recorded_values(histogram: &Histogram<u64>) -> Vec<(u64, u64)> {
+    histogram
+        .iter_recorded()
+        .map(|step| (step.value_iterated_to(), step.count_at_value()))
+        .collect()
+}
+
 /// An error from decoding a histogram.
 #[derive(Debug, Error)]
 #[error("not a histogram: {0}; expected HdrHistogram V2 in base64")]
 pub struct HistogramError(String);
 
-/// Decodes a base64-encoded HdrHistogram V2. `text` may also be a [`Latencies`], which is displayed
-/// in this encoding.
-pub fn decode_histogram(text: impl fmt::Display) -> Result<Histogram<u64>, HistogramError> {
-    let bytes =
-        STANDARD.decode(text.to_string()).map_err(|error| HistogramError(error.to_string()))?;
+/// Decodes a base64-encoded HdrHistogram V2.
+pub fn decode_histogram(text: &str) -> Result<Histogram<u64>, HistogramError> {
+    let bytes = STANDARD.decode(text).map_err(|error| HistogramError(error.to_string()))?;
     Deserializer::new()
         .deserialize(&mut bytes.as_slice())
         .map_err(|error| HistogramError(format!("{error:?}")))

@@ -10,8 +10,6 @@ use std::time::Instant;
 
 /// An operation and its answer. Of a value, only the digest is kept.
 #[derive(Debug)]
-#[non_exhaustive]
-#[expect(missing_docs, reason = "`Line` describes the fields")]
 pub struct Call {
     pub client: usize,
     pub op: LineOp,

@@ -6,4 +6,5 @@ pub(super) mod history_file;
 pub(super) mod hlog;
 mod layout;
 pub(super) mod merge;
+pub(super) mod recorder;
 pub(super) mod report;

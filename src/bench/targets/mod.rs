@@ -5,6 +5,7 @@ mod balancers;
 pub mod cluster;
 #[cfg(feature = "etcd")]
 mod etcd;
+pub mod floor;
 mod redis;
 pub(super) mod target;
 

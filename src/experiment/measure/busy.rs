@@ -1,12 +1,13 @@
 //! Runs the background load (`busy_clients`) of a failover or repair trial. It is a closed loop on
 //! separate keys, in another thread.
 
-use super::history::{HistoryRecorder, RecordedTarget};
 use crate::model::error::{TrialError, failed};
 use crate::model::trial::Parameters;
 use crate::model::trial::workload::workload;
 use distkv_bench::targets::ClusterTarget;
-use distkv_bench::{CancelFlag, Phase, PhaseConfig, Workload, measure_phase};
+use distkv_bench::{
+    CancelFlag, HistoryRecorder, Phase, PhaseConfig, RecordedTarget, Workload, measure_phase,
+};
 use distkv_core::config::ClusterConfig;
 use std::sync::Arc;
 use std::time::Duration;

@@ -220,7 +220,7 @@ impl CommandLatencies {
                 }
                 histogram
             }
-            Self::Histogram(text) => decode_histogram(text).map_err(|error| error.to_string())?,
+            Self::Histogram(text) => decode_histogram(&text).map_err(|error| error.to_string())?,
         };
         if histogram.max() > LATENCY_US_MAX {
             return Err(format!("{} is not a valid latency", histogram.max()));

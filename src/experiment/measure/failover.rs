@@ -12,11 +12,10 @@
 //! read then use small values.
 
 use super::busy::Busy;
-use super::history::HistoryRecorder;
 use crate::hosts::{Cluster, Site};
 use crate::model::error::{TrialError, failed};
 use distkv_bench::targets::cluster::{cluster_op, target_outcome};
-use distkv_bench::{CancelFlag, TargetCompletion, TargetOp};
+use distkv_bench::{CancelFlag, HistoryRecorder, TargetCompletion, TargetOp};
 use distkv_core::client::{ClientOutcome, Completion, SubmitError};
 use distkv_core::config::ClusterConfig;
 use distkv_core::kv::{NodeStatus, Outcome};

@@ -2,13 +2,14 @@
 //!
 //! The generator's own loop injects them, so one mechanism serves real and virtual time.
 
-use super::history::{HistoryRecorder, RecordedTarget};
 use super::outages::Outages;
 use crate::model::quantity;
 use crate::model::result::TimelineEvent;
 use crate::model::trial::faults::{Fault, FaultStep};
 use crate::systems::TestedStore;
-use distkv_bench::{Measurement, Target, TargetCompletion, TargetError, TargetOp};
+use distkv_bench::{
+    HistoryRecorder, Measurement, RecordedTarget, Target, TargetCompletion, TargetError, TargetOp,
+};
 use std::collections::{BTreeSet, VecDeque};
 use std::time::{Duration, Instant};
 
@@ -70,6 +71,12 @@ impl<'a> FaultedTarget<'a> {
             outages.finish(self.tested.now(), &mut self.noted);
         }
         self.noted
+    }
+
+    /// Gives `load` its target. In a phase without faults, the operations bypass this type, whose
+    /// crate is not optimised.
+    pub(super) fn load<T>(&mut self, load: impl FnOnce(&mut dyn Target) -> T) -> T {
+        if self.outages.is_some() { load(self) } else { load(&mut self.target()) }
     }
 
     fn target(&mut self) -> RecordedTarget<'_> {

@@ -184,7 +184,7 @@ fn measure_failover(
         ..PhaseResult::default()
     };
     let mut outcome = TrialOutcome { phases: vec![run], ..TrialOutcome::default() };
-    recorder.judge(distkv_core::types::ReadMode::Linearizable, &mut outcome);
+    history::judge(&recorder, distkv_core::types::ReadMode::Linearizable, &mut outcome);
     Ok(outcome)
 }
 

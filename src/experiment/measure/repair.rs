@@ -9,7 +9,7 @@
 //! would count too, it is the throughput that they lose. The nodes end with the calling thread.
 
 use super::busy::Busy;
-use super::history::{HistoryRecorder, RecordedTarget};
+use super::history::judge;
 use crate::hosts::{Cluster, Site};
 use crate::model::error::{TrialError, failed};
 use crate::model::quantity;
@@ -17,7 +17,7 @@ use crate::model::result::{PhaseResult, TrialOutcome};
 use crate::model::trial::{Parameters, TrialKind};
 use crate::systems::processes::{config_at, replace_links};
 use distkv_bench::targets::ClusterTarget;
-use distkv_bench::{CancelFlag, Phase, Target as _, TargetOp};
+use distkv_bench::{CancelFlag, HistoryRecorder, Phase, RecordedTarget, Target as _, TargetOp};
 use distkv_core::kv::{Admin, NodeStatus, Role};
 use distkv_core::replica::LATE_SHARD_REQUESTS;
 use distkv_core::rng::Rng;
@@ -124,7 +124,7 @@ pub(super) fn measure(
     let invalid = unclean.into_iter().map(|node| format!("{node} did not stop by itself"));
     let invalid = invalid.collect();
     let mut outcome = TrialOutcome { phases: vec![run], invalid, ..TrialOutcome::default() };
-    repaired.recorder.judge(ReadMode::Linearizable, &mut outcome);
+    judge(&repaired.recorder, ReadMode::Linearizable, &mut outcome);
     Ok(outcome)
 }
 

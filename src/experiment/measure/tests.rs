@@ -12,7 +12,7 @@ use crate::model::trial::cluster::cluster_config;
 use crate::model::trial::faults::Fault;
 use crate::model::trial::store::{MeasuredStore, STORE_NAMES};
 use crate::systems::external::ServerPlan;
-use crate::systems::floor::FloorPlan;
+use crate::systems::floor;
 use crate::systems::processes::ProcessPlan;
 use crate::systems::simulated::{SimulatedStore, timed_config};
 use crate::systems::{Rest, TestedStore, Used};
@@ -190,7 +190,7 @@ fn run(trial: &Parameters) -> String {
         }
         (_, MeasuredStore::Distkv) => format!("{} {:?}", cluster(), ProcessPlan::of(trial)),
         (_, MeasuredStore::External(kind)) => format!("{:?}", ServerPlan::of(kind, trial).unwrap()),
-        (_, MeasuredStore::Floor(..)) => format!("{:?}", FloorPlan::of(trial).unwrap()),
+        (_, MeasuredStore::Floor(..)) => format!("{:?}", floor::plan(trial).unwrap()),
     };
     if !trial.has_load() {
         let busy = busy::Busy::of(trial).unwrap().filter(|_| trial.kind != TrialKind::Codec);

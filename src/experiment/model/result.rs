@@ -7,7 +7,8 @@ use super::facts::HostFacts;
 use super::quantity;
 use super::trial::Trial;
 use distkv_bench::{
-    Latencies, Phase, decode_histogram, encode_histogram, nearest_count, value_at_percentile,
+    Latencies, Phase, decode_histogram, encode_histogram, nearest_count, recorded_values,
+    value_at_percentile,
 };
 use distkv_core::resources::is_zero;
 pub use distkv_core::resources::{Leadership, NodeResources};
@@ -472,9 +473,8 @@ impl From<&Latencies> for StoredLatency {
 /// Returns a copy of `histogram` in another unit, with each value converted by `to`.
 pub fn converted(histogram: &Histogram<u64>, to: impl Fn(u64) -> u64) -> Histogram<u64> {
     let mut made = Histogram::new(histogram.sigfig()).expect("the other has as many digits");
-    for step in histogram.iter_recorded() {
-        let added = made.record_n(to(step.value_iterated_to()), step.count_at_value());
-        added.expect("it grows with what it holds");
+    for (value, count) in recorded_values(histogram) {
+        made.record_n(to(value), count).expect("it grows with what it holds");
     }
     made
 }

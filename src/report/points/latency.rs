@@ -56,9 +56,8 @@ impl PooledLatency {
             .filter_map(|trial| trial.result().latencies(kind))
             .reduce(|sum, histogram| sum + histogram)?;
         let mut histogram = BTreeMap::new();
-        for step in pooled.iter_recorded() {
-            let bucket = Bucket::containing(step.value_iterated_to());
-            *histogram.entry(bucket).or_default() += step.count_at_value();
+        for (value, count) in distkv_bench::recorded_values(&pooled) {
+            *histogram.entry(Bucket::containing(value)).or_default() += count;
         }
         let tail = |percent: f64| {
             let statistic = Statistic::Percentile(percent);

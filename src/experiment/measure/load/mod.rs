@@ -14,7 +14,7 @@ mod surplus;
 #[cfg(test)]
 mod tests;
 
-use super::history::HistoryRecorder;
+use super::history::judge;
 use super::phase::phase_result;
 use super::time_slices::Seat;
 use crate::hosts::Site;
@@ -26,12 +26,13 @@ use crate::model::trial::store::MeasuredStore;
 use crate::model::trial::workload::workload;
 use crate::model::trial::{Parameters, TrialKind, TrialTarget};
 use crate::systems::external::ExternalTestedStore;
-use crate::systems::floor::Floor;
+use crate::systems::floor;
 use crate::systems::processes::ProcessStore;
 use crate::systems::simulated::SimulatedStore;
 use crate::systems::{Rest, TestedStore};
 use distkv_bench::{
-    CancelFlag, Measurement, OfferedLoad, Phase, PhaseConfig, Workload, counter, nearest_count,
+    CancelFlag, HistoryRecorder, Measurement, OfferedLoad, Phase, PhaseConfig, Workload, counter,
+    nearest_count,
 };
 use distkv_store::system::quoting::one_line;
 use std::io::Write as _;
@@ -52,7 +53,7 @@ pub(super) fn measure(
             Box::new(ExternalTestedStore::start(kind, trial, site.kernel_links(), dir, cancel)?)
         }
         (Some(MeasuredStore::Floor(kind, _)), _) => {
-            Box::new(Floor::start(kind, trial, dir, cancel)?)
+            Box::new(floor::start(kind, trial, dir, cancel)?)
         }
         (_, TrialTarget::Sim) => Box::new(SimulatedStore::start(trial, cancel)?),
         (_, TrialTarget::Processes) => Box::new(ProcessStore::start(site, trial, dir, cancel)?),
@@ -116,7 +117,7 @@ pub(crate) fn run(
     phases.extend(of_peak);
     let mut outcome = TrialOutcome { phases, invalid: plain.invalid, ..TrialOutcome::default() };
     if let Some(recorder) = plain.recorder {
-        recorder.judge(plain.trial.read_mode, &mut outcome);
+        judge(&recorder, plain.trial.read_mode, &mut outcome);
     }
     Ok(outcome)
 }

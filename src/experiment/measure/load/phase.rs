@@ -126,15 +126,16 @@ impl PlainTrial<'_> {
             end.finished()
         };
         let ran = if is_watched {
-            let mut watched = Watched::new(&mut faulted, self.trial.seed);
-            let ran = run(&mut watched);
-            let ages = watched.into_ages();
+            let (ran, ages) = faulted.load(|target| {
+                let mut watched = Watched::new(target, self.trial.seed);
+                (run(&mut watched), watched.into_ages())
+            });
             let ages_ms = ages.samples().iter().map(|age| age.as_secs_f64() * 1e3).collect();
             faulted.noted.samples.insert(quantity::STALENESS_MS.to_owned(), ages_ms);
             faulted.noted.numbers.insert(quantity::STALE_SHARE.to_owned(), ages.stale_share());
             ran
         } else {
-            run(&mut faulted)
+            faulted.load(run)
         };
         let mut noted = faulted.finish();
         let own = ran.map_err(|error| self.explain(&error))?;

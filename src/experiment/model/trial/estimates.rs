@@ -1,9 +1,9 @@
 //! The time and the space that a trial is expected to need, and the limits of its sizes.
 
-use super::store::KEPT_BYTES;
 use super::{Parameters, StoreKind, TrialKind, TrialTarget};
 use crate::model::cost::{Prediction, cpu_ops_per_s};
 use crate::model::curve::QUEUED_ROUND;
+use distkv_bench::targets::floor::KEPT_BYTES;
 use std::time::Duration;
 
 impl Parameters {

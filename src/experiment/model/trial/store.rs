@@ -2,6 +2,7 @@
 //! floors.
 
 use super::{DISTKV, Parameters, Shaper, TrialKind};
+use distkv_bench::targets::floor::FloorKind;
 use distkv_core::types::Durability;
 use serde::{Deserialize, Serialize};
 use std::fmt;
@@ -20,7 +21,7 @@ pub(crate) enum MeasuredStore {
     External(StoreKind),
     /// A store that a program of the user measures; see [`crate::measure::command`].
     Command,
-    /// Input and output without a store; see [`crate::systems::floor`].
+    /// Input and output without a store; see [`distkv_bench::targets::floor`].
     Floor(FloorKind, FloorFiles),
 }
 
@@ -165,15 +166,6 @@ impl StoreKind {
     }
 }
 
-/// The work that a floor does for a put.
-#[derive(Clone, Copy, Debug, PartialEq, Eq)]
-pub(crate) enum FloorKind {
-    /// The value travels to a leader and a share of it to each follower. All write their share.
-    Bare,
-    /// Each node writes its share when the generator says so. No value travels.
-    Disk,
-}
-
 /// The files of a floor's nodes.
 #[derive(Clone, Copy, Debug, PartialEq, Eq)]
 pub(crate) enum FloorFiles {
@@ -203,9 +195,6 @@ impl Parameters {
         })
     }
 }
-
-/// A node deletes new files beyond this. Deletions slow a disk, so short trials should need none.
-pub(crate) const KEPT_BYTES: u64 = 1 << 30;
 
 /// The command that runs a custom store.
 #[derive(Clone, Debug, PartialEq, Eq, Serialize, Deserialize)]

@@ -21,7 +21,7 @@ fn load(trial: &Parameters) -> PhaseResult {
 fn load_into(dir: &Path, trial: &Parameters) -> PhaseResult {
     let Some(MeasuredStore::Floor(kind, _)) = trial.measured_store() else { panic!("no floor") };
     let cancel = CancelFlag::default();
-    let mut floor = Floor::start(kind, trial, dir, &cancel).unwrap();
+    let mut floor = start(kind, trial, dir, &cancel).unwrap();
     let mut outcome = load::run(&mut floor, trial, None, &cancel).unwrap();
     assert_eq!(outcome.invalid, [""; 0]);
     assert_eq!(outcome.phases[0].operations, PUTS);
@@ -57,16 +57,6 @@ fn new_files_hold_every_share() {
 }
 
 #[test]
-fn new_files_take_long_batches_and_bounded_space() {
-    let dir = tempfile::tempdir().unwrap();
-    let mut files = new_files::NewFiles::create(dir.path(), 1000, 3500).unwrap();
-    for bytes in [600, 700, 800, 2500] {
-        files.write(bytes).unwrap();
-    }
-    assert_eq!(written_in(dir.path()), [None, None, Some(800), Some(2500)]);
-}
-
-#[test]
 fn a_copied_put_is_answered_after_a_majority_has_written_it() {
     // Values of several datagrams, and several of them under way.
     let trial = Parameters { clients: 2, value_bytes: 70_000, ..trial("bare", "replicate") };
@@ -86,35 +76,6 @@ fn unsynced_bytes_are_sent_to_the_disk_before_they_are_overwritten() {
 }
 
 #[test]
-fn a_put_is_acknowledged_by_a_quorum_and_the_slowest_is_not_flooded() {
-    let mut leader = Link::new().unwrap();
-    let mut followers = [(); 3].map(|()| Link::new().unwrap());
-    leader.lead(&mut followers, 2, 1000);
-    leader.pass_on(u64::MAX).unwrap();
-    let mut acknowledged = Vec::new();
-    for (follower, written) in followers.iter_mut().zip([7, 3, 5]) {
-        follower.receive().unwrap();
-        follower.pass_on(follower.received).unwrap();
-        follower.answer(written).unwrap();
-        leader.receive().unwrap();
-        acknowledged.push(leader.acknowledged());
-    }
-    assert_eq!(acknowledged, [0, 3, 5]);
-    assert_eq!(leader.bytes_sent, 3 * 1000 * followers[0].received, "nothing was lost");
-}
-
-#[test]
-fn datagrams_of_strangers_are_no_puts() {
-    let [mut former, mut leader] = [(); 2].map(|()| Link::new().unwrap());
-    let mut follower = [Link::new().unwrap()];
-    former.lead(&mut follower, 1, 0);
-    leader.lead(&mut follower, 1, 0);
-    former.pass_on(9).and_then(|()| leader.pass_on(2)).unwrap();
-    follower[0].receive().unwrap();
-    assert_eq!(follower[0].received, 2);
-}
-
-#[test]
 fn each_code_is_a_series_of_its_own() {
     for (policy, name) in [("replicate", "bare 1+4"), ("craft", "bare 3+2")] {
         let mut trial = trial("bare", policy);
@@ -131,7 +92,7 @@ fn loads_that_a_floor_would_distort_are_refused() {
     let unsynced = Parameters { durability: "os".to_owned(), ..trial("disk-new", "craft") };
     assert!(unsynced.problem().unwrap().contains("only durability sync"));
     let many = Parameters { clients: 1000, value_bytes: 16 << 20, ..trial("bare", "craft") };
-    let started = Floor::start(FloorKind::Bare, &many, Path::new(""), &CancelFlag::default());
+    let started = start(FloorKind::Bare, &many, Path::new(""), &CancelFlag::default());
     assert!(matches!(started, Err(TrialError::Skipped(note)) if note.contains("rmem_max")));
 }
 

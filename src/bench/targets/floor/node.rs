@@ -3,9 +3,7 @@
 use super::link::Link;
 use super::new_files::NewFiles;
 use super::raw_file::RawFile;
-use crate::model::quantity;
-use crate::model::result::NodeResources;
-use crate::model::trial::store::KEPT_BYTES;
+use distkv_core::resources::NodeResources;
 use distkv_core::types::Durability;
 use distkv_store::system::process::cpu_seconds;
 use procfs::FromRead as _;
@@ -18,13 +16,15 @@ use std::thread::{self, JoinHandle};
 
 /// The settings that all nodes of a floor share.
 #[derive(Clone, Copy, Debug)]
-pub(super) struct NodePlan {
+pub struct NodePlan {
     /// Bytes that a node writes for a put.
-    pub(super) share_bytes: usize,
+    pub share_bytes: usize,
     /// The length of each file, if no file is overwritten.
-    pub(super) new_file_bytes: Option<u64>,
-    pub(super) durability: Durability,
-    pub(super) nice: u8,
+    pub new_file_bytes: Option<u64>,
+    /// Whether a node syncs, writes without a sync, or writes nothing.
+    pub durability: Durability,
+    /// The niceness of a node's thread.
+    pub nice: u8,
 }
 
 /// A running node. Dropping this ends it.
@@ -54,8 +54,7 @@ impl Node {
         let files = Files::create(&path, plan);
         let explain = move |error: io::Error| format!("{}: {error}", path.display());
         let files = files.map_err(&explain)?;
-        let role = quantity::STORE.to_owned();
-        let used = NodeResources { role, node: number, ..NodeResources::default() };
+        let used = NodeResources { node: number, ..NodeResources::default() };
         let state = Arc::new(Mutex::new(State { used, ..State::default() }));
         let shared = Arc::clone(&state);
         let run = move || {
@@ -142,4 +141,6 @@ fn serve(mut link: Link, mut files: Files, plan: NodePlan, state: &Mutex<State>)
     Ok(())
 }
 
+/// A node deletes new files beyond this. Deletions slow a disk, so short trials should need none.
+pub const KEPT_BYTES: u64 = 1 << 30;
 const FILE_BYTES: usize = 16 << 20;
