@@ -25,6 +25,12 @@ fn main() {
     if let Ok(digest) = measuring_code::digest(Path::new(&root)) {
         println!("cargo:rustc-env=DISTKV_MEASURING_CODE={digest}");
     }
+    let is_debug = std::env::var("PROFILE").is_ok_and(|profile| profile == "debug");
+    // The tests need to know whether the core has its mutants (`src/core/build.rs`).
+    println!("cargo:rustc-check-cfg=cfg(mutants)");
+    if is_debug {
+        println!("cargo:rustc-cfg=mutants");
+    }
     let rustc = std::env::var("RUSTC").unwrap_or_else(|_| "rustc".to_owned());
     let version = Command::new(rustc).arg("--version").output();
     let version = version.ok().and_then(|output| String::from_utf8(output.stdout).ok());
@@ -32,7 +38,6 @@ fn main() {
         // Flags change the speed, and RUSTFLAGS replaces those that the digest covers.
         let flags = std::env::var("CARGO_ENCODED_RUSTFLAGS").unwrap_or_default();
         let compiler = format!("{} {}", version.trim(), flags.replace('\x1f', " "));
-        let is_debug = std::env::var("PROFILE").is_ok_and(|profile| profile == "debug");
         let profile = if is_debug { ", debug build" } else { "" };
         println!("cargo:rustc-env=DISTKV_RUSTC={}{profile}", compiler.trim_end());
     }

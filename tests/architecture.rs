@@ -22,7 +22,7 @@ const CORE: Layers = &[
 ];
 const BENCH: Layers = &[
     &["cancel", "dates", "units"],
-    &["workload", "targets"],
+    &["workload", "targets", "coding"],
     &["metrics"],
     &["output"],
     &["engine"],
@@ -289,7 +289,8 @@ fn modules_are_named_and_documented() {
 
 /// Packages whose optimisation does not show in the results of trials.
 const UNTIMED: &str = "distkv distkv-experiment distkv-report clap_builder toml zstd-sys krilla \
-    image-webp krilla-svg kurbo pdf-writer read-fonts resvg skrifa subsetter usvg write-fonts";
+    image-webp krilla-svg kurbo pdf-writer procfs procfs-core read-fonts resvg rustybuzz skrifa \
+    subsetter usvg write-fonts";
 
 fn profiles(manifest: &str) -> toml::Value {
     toml::from_str::<toml::Table>(manifest).unwrap().remove("profile").unwrap()
@@ -310,9 +311,28 @@ fn a_release_build_optimises_everything_that_trials_time() {
 }
 
 #[test]
+fn only_our_own_crates_check_for_overflows() {
+    let release = &profiles(include_str!("../Cargo.toml"))["release"];
+    assert_eq!(release["overflow-checks"], true.into());
+    let packages = release["package"].as_table().unwrap().iter();
+    let exceptions =
+        packages.filter_map(|(name, own)| Some((&**name, own.get("overflow-checks")?)));
+    assert_eq!(Vec::from_iter(exceptions), [("*", &false.into())]);
+}
+
+#[test]
 fn a_program_with_its_own_policy_is_built_like_ours() {
-    let theirs = profiles(include_str!("../examples/own-policy/Cargo.toml"));
-    assert_eq!(theirs["release"], profiles(include_str!("../Cargo.toml"))["release"]);
+    let manifest: toml::Value = toml::from_str(include_str!("../Cargo.toml")).unwrap();
+    let mut expected = manifest["profile"]["release"].clone();
+    // In another workspace, "*" would cover our crates too.
+    let libraries = manifest["workspace"]["dependencies"].as_table().unwrap().keys();
+    let ours = libraries.map(String::as_str).filter(|name| name.starts_with("distkv-"));
+    for name in ours.chain(["distkv"]) {
+        let packages = expected["package"].as_table_mut().unwrap();
+        let own = packages.entry(name).or_insert_with(|| toml::Table::new().into());
+        own.as_table_mut().unwrap().insert("overflow-checks".to_owned(), true.into());
+    }
+    assert_eq!(profiles(include_str!("../examples/own-policy/Cargo.toml"))["release"], expected);
 }
 
 #[test]

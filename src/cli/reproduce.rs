@@ -406,7 +406,7 @@ fn tally_text(tally: RunTally, reuse: Reuse) -> Option<String> {
     Some(text)
 }
 
-#[cfg(all(test, debug_assertions))]
+#[cfg(all(test, mutants))]
 mod tests {
     use super::*;
     use distkv_core::mutant::{Mutant, breaking};

@@ -230,10 +230,10 @@ mutants! {
     MixesVersions = "30",
 }
 
-#[cfg(debug_assertions)]
+#[cfg(mutants)]
 pub use switch::{breaking, breaks, is_any};
 
-#[cfg(debug_assertions)]
+#[cfg(mutants)]
 mod switch {
     use super::Mutant;
     use std::cell::Cell;
@@ -282,21 +282,21 @@ mod switch {
 }
 
 /// Always false in a release build.
-#[cfg(not(debug_assertions))]
+#[cfg(not(mutants))]
 #[must_use]
 pub const fn breaks(_mutant: Mutant) -> bool {
     false
 }
 
 /// Always false in a release build.
-#[cfg(not(debug_assertions))]
+#[cfg(not(mutants))]
 #[must_use]
 pub const fn is_any() -> bool {
     false
 }
 
 /// Proves at compile time that a release build breaks no rule.
-#[cfg(not(debug_assertions))]
+#[cfg(not(mutants))]
 const _: () = {
     let mut at = 0;
     while at < Mutant::ALL.len() {

@@ -12,11 +12,11 @@
 
 mod checkers;
 mod fuzz;
-#[cfg(debug_assertions)]
+#[cfg(mutants)]
 mod mutants;
 mod seeds;
 
 // The mutants use the clusters of the core's own tests, which refer to these modules as their own
 // crate's.
-#[cfg(debug_assertions)]
+#[cfg(mutants)]
 use distkv_core::{coding, config, mutant, paxos, rng, storage, time, types};

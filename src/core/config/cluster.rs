@@ -151,13 +151,13 @@ impl ClusterConfig {
     /// # Errors
     /// [`ConfigError`], which names the invalid setting and how to correct it.
     pub fn from_toml(text: &str) -> Result<Self, ConfigError> {
-        Self::from_toml_with(text, |_, _| None)
+        Self::from_toml_with(text, &|_, _| None)
     }
 
     /// Parses a cluster file, using `look_up` to resolve the host names of members.
     pub fn from_toml_with(
         text: &str,
-        look_up: impl Fn(NodeId, &str) -> Option<SocketAddr>,
+        look_up: &dyn Fn(NodeId, &str) -> Option<SocketAddr>,
     ) -> Result<Self, ConfigError> {
         let raw: RawCluster =
             toml::from_str(text).map_err(|error| ConfigError::Syntax(error.to_string()))?;
@@ -419,7 +419,7 @@ mod tests {
         let written = cluster(Policy::Craft, 3, 5).unwrap().to_toml();
         let text = written.replace("127.0.0.1:7001", "db1:7000");
         let address: SocketAddr = "10.0.0.1:7000".parse().unwrap();
-        let named = ClusterConfig::from_toml_with(&text, |node, name| {
+        let named = ClusterConfig::from_toml_with(&text, &|node, name| {
             assert_eq!((node, name), (NodeId(1), "db1:7000"));
             Some(address)
         });

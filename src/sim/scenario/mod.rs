@@ -272,8 +272,10 @@ impl Scenario {
     }
 }
 
+// With `inline`, the callers compile the large code for TOML, and they do not optimise it.
 impl ScenarioFile {
     /// Reads a file.
+    #[inline]
     pub fn from_toml(text: &str) -> Result<Self, ScenarioError> {
         let syntax = |error: &dyn fmt::Display| ScenarioError::Syntax(error.to_string());
         let raw: Raw = toml::from_str(text).map_err(|error| syntax(&error))?;
@@ -326,6 +328,7 @@ impl ScenarioFile {
     }
 
     /// The file that reads as this.
+    #[inline]
     pub fn to_toml(&self) -> String {
         let scenario = self.scenario.clone();
         let cluster = toml::from_str(&scenario.cluster.to_toml());

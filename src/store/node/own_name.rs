@@ -28,7 +28,7 @@ mod tests {
         let text = "policy = 'replicate'\ncode = '1+1'\n[[node]]\nid = 0\naddress = 'db0:7400'\n\
                     [[node]]\nid = 1\naddress = '10.0.0.2:7400'\n";
         let check = |text: &str, own: &str| {
-            let cluster = ClusterConfig::from_toml_with(text, |_, _| own.parse().ok()).unwrap();
+            let cluster = ClusterConfig::from_toml_with(text, &|_, _| own.parse().ok()).unwrap();
             check_own_name(&cluster, NodeId(0), cluster.address(NodeId(0)).unwrap())
         };
         let error = check(text, "127.0.1.1:7400").unwrap_err().to_string();

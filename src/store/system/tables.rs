@@ -70,7 +70,7 @@ pub fn read_cluster_file(path: &Path) -> Result<ClusterConfig, ClusterFileError>
     let file = path.display().to_string();
     let text = text::read(path)
         .map_err(|source| ClusterFileError::Unreadable { file: file.clone(), source })?;
-    let mut cluster = ClusterConfig::from_toml_with(&text, look_up_member)
+    let mut cluster = ClusterConfig::from_toml_with(&text, &look_up_member)
         .map_err(|source| ClusterFileError::Config { file, source })?;
     if let Some(key_file) = &cluster.key_file {
         cluster.keys = Some(read_key_file(&key_path(path, key_file))?);

@@ -134,7 +134,7 @@ fn shards_are_buffered_within_their_bytes_and_their_time() {
 }
 
 #[test]
-#[cfg(debug_assertions)]
+#[cfg(mutants)]
 fn a_member_that_accepts_shards_of_another_value_is_found() {
     use crate::mutant::{Mutant, breaking};
     let (outcome, reached) = breaking(

@@ -94,7 +94,7 @@ fn a_put_that_a_leader_in_between_has_chosen_is_not_withdrawn() {
 }
 
 #[test]
-#[cfg(debug_assertions)]
+#[cfg(mutants)]
 fn a_leader_that_withdraws_a_chosen_put_is_found() {
     use crate::mutant::{Mutant, breaking};
     let (outcome, reached) = breaking(

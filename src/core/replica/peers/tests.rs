@@ -128,7 +128,7 @@ fn a_relayed_value_is_taken_only_from_the_leader_that_is_followed() {
 }
 
 #[test]
-#[cfg(debug_assertions)]
+#[cfg(mutants)]
 fn a_node_that_takes_any_relayed_value_is_found() {
     use crate::mutant::{Mutant, breaking};
     let (outcome, reached) = breaking(
