@@ -1,111 +1,170 @@
 #!/usr/bin/env bash
-# The one gate. It changes no file of the repository (cargo writes to its target directory only).
-#   scripts/check.sh                   everything
-#   scripts/check.sh --without-tests   all but `cargo test`, for callers that have just run it
-# SIM_SEEDS sets how many simulation seeds are run (300).
+# The checks, in two tiers (docs/internals/contributing.md). They change no file of the repository.
+#   scripts/check.sh            the first tier, for every change
+#   scripts/check.sh --full     both tiers
+#   scripts/check.sh PART...    only these parts
+# Each part installs the programs that it needs, and some tests need root. With
+# DISTKV_REQUIRE_EXTERNAL=0, nothing is installed, and a test that lacks something passes with a note.
 set -euo pipefail
 cd "$(dirname "$0")/.."
 
-with_tests=yes
-case "${1:-}" in
-    "") ;;
-    --without-tests) with_tests=no ;;
-    *) echo "usage: scripts/check.sh [--without-tests]" >&2; exit 2 ;;
-esac
-sim_seeds="${SIM_SEEDS:-300}"
+first=(files format clippy docs tests long seeds)
+second=(simulations clusters mutants latex browser hosts slurm features ceph models benches libraries
+    release template)
 
-step() {
-    local name="$1" began=$SECONDS
-    shift
-    echo "== $name"
-    if ! "$@"; then
-        echo "== FAILED: $name, after $((SECONDS - began)) s: $*" >&2
-        exit 1
+# The long tests of the second tier, by parts of their names. The part `long` runs all others.
+declare -A names=(
+    [simulations]="every_other_policy_ seeds_pass_with_every_checker_on follow_a_long_path
+        hybrid_is_near_the_better the_flexraft_paper_is_drawn works_at_the_longest_round_trip
+        has_sites_as_an_axis a_member_that_is_slow_for_good"
+    [clusters]="faults::replicate_ faults::rs_paxos_ faults::crossword_ thousands_of_silent_clients
+        load_curves::records_grow data::a_steady_state data::every_cluster_replays
+        a_loaded_cluster_goes values_of_a_weaker_code numbers::an_idle_link sweep::options_choose
+        other_stores::three_copies generators_share_the_clients
+        redis_tools:: the_programs_that_people_have"
+    [mutants]="mutants::"
+    [latex]="tests::latex:: the_tutorial_ends_in_a_pdf the_appendix_has_two_pages"
+    [browser]="tests::browser::"
+    [hosts]="hosts:: a_cluster_on_hosts"
+    [slurm]="slurm::"
+    [features]="targets:: other_stores::etcd"
+    [ceph]="other_stores::ceph"
+)
+# These two are marked like long tests, but write files for a developer.
+not_tests="fuzz::write_seeds digests::digests_"
+
+export DISTKV_REQUIRE_EXTERNAL=${DISTKV_REQUIRE_EXTERNAL:-1}
+target=$(realpath -m "${CARGO_TARGET_DIR:-target}")
+source scripts/install.sh
+
+# Runs the long tests of the present part. With -p, cargo would select other features of the
+# libraries, and build them again.
+named_tests() {
+    # shellcheck disable=SC2086 # The names are separate words.
+    cargo test --locked --no-fail-fast --lib --test processes --test simulated \
+        -- --ignored --test-threads=3 ${names[$part]}
+}
+
+part_files() {
+    local path='(^|[^A-Za-z0-9_.~/$}-])/(home|Users|root|work|tmp/[a-z]+_jobs[^ ]*)/[A-Za-z0-9_.-]+'
+    if git grep -nIE "$path" -- ':!scripts/check.sh' ':!*.svg'; then
+        echo "these absolute paths of one machine are committed" >&2
+        return 1
     fi
-    echo "== $name: $((SECONDS - began)) s"
-}
-
-documentation() {
-    # With --lib, this includes the inner crates, which a plain `cargo doc` leaves out.
-    RUSTDOCFLAGS="-D warnings" cargo doc --locked --workspace --lib --no-deps
-}
-
-# What is committed must mean the same on every machine.
-no_machine_paths() {
-    local found
-    found=$(git grep -nIE '(^|[^A-Za-z0-9_.~/$}-])/(home|Users|root|work|tmp/[a-z]+_jobs[^ ]*)/[A-Za-z0-9_.-]+' -- \
-        ':!scripts/check.sh' ':!*.svg' || true)
-    if [ -n "$found" ]; then
-        echo "absolute paths of one machine are committed:" >&2
-        echo "$found" >&2
+    if grep '^source = ' Cargo.lock | grep -v '"registry+https://github.com/rust-lang/crates.io-index"'; then
+        echo "Cargo.lock has these sources other than crates.io" >&2
         return 1
     fi
 }
 
-only_crates_io() {
-    local found
-    found=$(grep -n '^source = ' Cargo.lock \
-        | grep -v '"registry+https://github.com/rust-lang/crates.io-index"' || true)
-    if [ -n "$found" ]; then
-        echo "Cargo.lock has sources other than crates.io:" >&2
-        echo "$found" >&2
-        return 1
-    fi
+part_format() {
+    cargo fmt --all --check
 }
 
-# Every experiment file is read by both profiles; nothing is run.
-experiments_parse() {
-    local out
-    out=$(mktemp -d)
-    local profile status=0
-    for profile in quick paper; do
-        ./"$release" reproduce --profile "$profile" --dry-run --out "$out" || status=1
+part_clippy() {
+    cargo clippy --locked --workspace --all-targets --all-features -- -D warnings
+}
+
+# With the features of clippy, so that the libraries are not checked again.
+part_docs() {
+    RUSTDOCFLAGS="-D warnings" cargo doc --locked --workspace --lib --all-features --no-deps
+}
+
+part_tests() {
+    need linux compose redis
+    cargo test --locked
+}
+
+part_long() {
+    need linux python redis
+    local name skipped=()
+    for name in ${names[*]} $not_tests; do
+        skipped+=(--skip "$name")
     done
-    rm -rf "$out"
-    return "$status"
+    cargo test --locked --no-fail-fast --tests -- --ignored --test-threads=3 "${skipped[@]}"
 }
 
-simulation() {
-    ./"$release" sim --seeds "$sim_seeds"
+# Each change of the simulated code gets new seeds, and the same code always gets the same ones.
+part_seeds() {
+    local start
+    start=$(git ls-files -z src/core src/sim | xargs -0 cat | cksum | cut -d' ' -f1)
+    cargo test --locked --no-run --quiet --test processes
+    "$target/debug/distkv" sim --start "$start" --seeds "${SIM_SEEDS:-300}" --save "$target/sim.toml"
 }
 
-# All that `cargo test` ignores, except what takes hours or writes files. Most of it waits a lot.
-long_tests() {
-    cargo test --locked --tests -- --ignored --test-threads=3 \
-        --skip mutants::draws:: --skip fuzz::write_seeds --skip digests::digests_
+part_simulations() {
+    named_tests
 }
 
-models() {
-    cargo test --locked -p distkv-core --features models --lib paxos::tests::model:: -- --ignored \
-        --skip exhaustive::full_ --skip walks::full_
+part_clusters() {
+    need linux redis redis-py
+    named_tests
 }
 
-# Without -p, so that what `cargo test` has built counts.
-other_features() {
-    cargo test --locked --features etcd,tls,manual --test processes -- --include-ignored \
-        targets other_stores::etcd speak_tls package
+part_mutants() {
+    named_tests
 }
 
-release_build() {
+part_latex() {
+    need latex
+    named_tests
+}
+
+part_browser() {
+    need chromium
+    named_tests
+}
+
+part_hosts() {
+    need linux ssh
+    named_tests
+}
+
+part_slurm() {
+    need slurm
+    named_tests
+}
+
+part_ceph() {
+    need linux ceph
+    named_tests
+}
+
+# What needs an optional feature: etcd beside the other stores, TLS, and the archive.
+part_features() {
+    need linux etcd openssl redis
+    # shellcheck disable=SC2086 # The names are separate words.
+    cargo test --locked --features etcd,tls,manual --lib --test processes \
+        -- --include-ignored --test-threads=3 ${names[features]} speak_tls package:: edited_man_pages
+}
+
+part_models() {
+    cargo test --locked -p distkv-core --features models --lib paxos::tests::model:: \
+        -- --ignored --skip ::full_
+}
+
+# Each benchmark runs once.
+part_benches() {
+    cargo test --locked --bench '*'
+}
+
+# What other programs compile: the library without its features, and the fuzz targets.
+part_libraries() {
+    cargo check --locked -p distkv --lib --no-default-features
+    scripts/fuzz.sh --check
+}
+
+part_release() {
+    need binutils
     cargo build --locked --release
-}
-
-# The commands of docs/policies.md that make the template a program, in a folder outside the checkout.
-own_policy() {
-    local folder built status=0
-    folder=$(mktemp -d) built=$(realpath "$target")
-    awk '/^```/ { if (within) exit; within = 1; next } within' docs/policies.md >"$folder/steps"
-    (export DISTKV=$PWD CARGO_TARGET_DIR=$built && cd "$folder" && bash -e steps) \
-        && "$built/release/my-distkv" sim --policy cautious --seeds 5 || status=1
-    rm -rf "$folder"
-    return "$status"
-}
-
-# The flags of .cargo/config.toml would fail without a word.
-direct_calls() {
-    readelf --dynamic "$release" | grep BIND_NOW || return 1
+    local program=$target/release/distkv profile
+    for profile in quick paper; do
+        "$program" reproduce --profile "$profile" --dry-run --out "$scratch"
+    done
+    # The flags of .cargo/config.toml would fail without a word.
+    readelf --dynamic "$program" | grep BIND_NOW
     [ "$(uname -m)" = x86_64 ] || return 0
-    objdump --disassemble --no-show-raw-insn "$release" | awk '
+    objdump --disassemble --no-show-raw-insn "$program" | awk '
         />:$/ { is_core = /distkv_core/ }
         is_core && /\tcallq? +[0-9a-f]/ { direct++ }
         is_core && /\tcallq? +\*.*%rip/ { indirect++ }
@@ -115,30 +174,50 @@ direct_calls() {
         }'
 }
 
-# CARGO_TARGET_DIR may be absolute or absent.
-target="${CARGO_TARGET_DIR:-target}"
-case "$target" in
-    /*) release=$(realpath -m --relative-to=. "$target")/release/distkv ;;
-    *) release="$target/release/distkv" ;;
-esac
+# The commands of docs/policies.md that make the template a program, in a folder outside the checkout.
+part_template() {
+    awk '/^```/ { if (within) exit; within = 1; next } within' docs/policies.md >"$scratch/steps"
+    (export DISTKV=$PWD CARGO_TARGET_DIR=$target && cd "$scratch" && bash -e steps)
+    "$target/release/my-distkv" sim --policy cautious --seeds 5
+}
 
-step "no paths of one machine" no_machine_paths
-step "only crates.io" only_crates_io
-step "format" cargo fmt --check
-step "pure core" cargo check --locked -p distkv --lib --no-default-features
-step "clippy" cargo clippy --locked --workspace --all-targets -- -D warnings
-step "clippy with all features" cargo clippy --locked --workspace --all-targets --all-features -- -D warnings
-[ "$with_tests" = no ] || step "tests" cargo test --locked
-# Programs that are not installed are passed over, unless DISTKV_REQUIRE_EXTERNAL=1.
-step "long tests, and those with other programs" long_tests
-step "models" models
-step "other stores, TLS, archive" other_features
-step "docs" documentation
-step "fuzz targets" scripts/fuzz.sh --check
-step "benches, once each" cargo test --locked --bench '*'
-step "release build" release_build
-step "direct calls" direct_calls
-step "template of a policy" own_policy
-step "experiment files" experiments_parse
-step "simulation, $sim_seeds seeds" simulation
-echo "== all good: $SECONDS s"
+usage() {
+    printf '%s\n' "usage: scripts/check.sh [--full | PART...]" "first tier: ${first[*]}" \
+        "second tier: ${second[*]}"
+}
+
+case "$*" in
+    "") parts=("${first[@]}") ;;
+    --full) parts=("${first[@]}" "${second[@]}") ;;
+    -h | --help) usage && exit ;;
+    *) parts=("$@") ;;
+esac
+for part in "${parts[@]}"; do
+    if ! declare -F "part_$part" >/dev/null; then
+        echo "'$part' is not a part" >&2
+        usage >&2
+        exit 2
+    fi
+done
+
+scratch=$(mktemp -d)
+trap 'rm -rf "$scratch"' EXIT
+failed=() summary=()
+for part in "${parts[@]}"; do
+    echo "== $part"
+    began=$SECONDS
+    # In a condition, the shell would ignore the failure of all but the part's last command.
+    set +e
+    (set -e; "part_$part")
+    status=$?
+    set -e
+    result=passed
+    [ "$status" = 0 ] || { result=FAILED && failed+=("$part"); }
+    summary+=("$(printf '== %-12s %s %5d s' "$part" "$result" $((SECONDS - began)))")
+done
+printf '%s\n' "${summary[@]}"
+if [ ${#failed[@]} != 0 ]; then
+    echo "== FAILED after $SECONDS s; to repeat: scripts/check.sh ${failed[*]}" >&2
+    exit 1
+fi
+echo "== all passed in $SECONDS s"

@@ -1,5 +1,9 @@
 name: check
-on: [push, pull_request]
+on:
+  push:
+  pull_request:
+  # A run by hand includes the second tier.
+  workflow_dispatch:
 permissions:
   contents: read
 jobs:
@@ -12,8 +16,7 @@ jobs:
       - run: rustup toolchain install 1.100.1 --profile minimal --component clippy,rustfmt
       - run: rustup default 1.100.1
       - uses: Swatinem/rust-cache@v2
-      - run: cargo fmt --all --check
-      - run: cargo clippy --locked --workspace --all-targets --all-features -- -D warnings
+      - run: scripts/check.sh files format clippy docs
   test:
     strategy:
       fail-fast: false
@@ -22,9 +25,25 @@ jobs:
         rust: ["1.100.0", stable]
     runs-on: ubuntu-24.04
     timeout-minutes: 60
+    env:
+      # The runner's user is not root, so tests that mount disks or create namespaces only leave a note.
+      DISTKV_REQUIRE_EXTERNAL: 0
     steps:
       - uses: actions/checkout@v5
       - run: rustup toolchain install ${{ matrix.rust }} --profile minimal
       - run: rustup default ${{ matrix.rust }}
       - uses: Swatinem/rust-cache@v2
-      - run: cargo test --locked
+      - run: scripts/check.sh tests long seeds
+  full:
+    if: github.event_name == 'workflow_dispatch'
+    runs-on: ubuntu-24.04
+    timeout-minutes: 180
+    # The tests with other programs are written for Debian's packages, and need root.
+    container:
+      image: rust:1.100.1-bookworm
+      options: --privileged --init
+    steps:
+      - uses: actions/checkout@v5
+      - run: git config --global --add safe.directory "$PWD"
+      - run: rustup component add clippy rustfmt
+      - run: scripts/check.sh --full

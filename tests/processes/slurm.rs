@@ -29,14 +29,14 @@ impl Slurm {
             }
         }
         let dir = tempfile::tempdir_in(env!("CARGO_TARGET_TMPDIR")).unwrap();
-        // For munged, whose socket is for all users.
-        fs::set_permissions(dir.path(), Permissions::from_mode(0o755)).unwrap();
         let mut slurm = Self { daemons: Vec::new(), dir };
         slurm.write_files(nodes);
         let at = |name: &str| slurm.path(name);
         let files = ["key-file", "socket", "pid-file", "log-file", "seed-file"];
         let files = files.map(|file| format!("--{file}={}", at(&format!("munge.{file}"))));
-        slurm.daemon("/usr/sbin/munged", &[&["--foreground".to_owned()], &files[..]].concat());
+        // Without force, munged refuses a directory that other users cannot enter, such as a home.
+        let flags = ["--foreground", "--force"].map(str::to_owned);
+        slurm.daemon("/usr/sbin/munged", &[&flags[..], &files[..]].concat());
         until("munged listens", || Path::new(&slurm.path("munge.socket")).exists());
         slurm.daemon("/usr/sbin/slurmctld", &["-D".to_owned()]);
         for node in 1..=nodes {

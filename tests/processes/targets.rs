@@ -12,7 +12,7 @@ use std::time::Duration;
 /// False, with a notice, if a store is not installed and not required.
 fn is_there(kind: StoreKind) -> bool {
     let Some(why) = kind.missing() else { return true };
-    // CI runs this file twice: with the default features, and with etcd.
+    // Only a build with the feature `etcd` can measure that store.
     if kind.is_built() {
         missing(&why)
     } else {

@@ -2,8 +2,7 @@
 //! by key, choice of series and figures, both widths, both themes, and print. The page fetches
 //! nothing and reports no error.
 //!
-//! Without a browser the tests print a note and pass, unless `DISTKV_REQUIRE_BROWSER` is set (in
-//! CI).
+//! Without a browser the tests print a note and pass, unless `DISTKV_REQUIRE_EXTERNAL=1`.
 
 use super::chromium::{BROWSERS, Chromium, installed};
 use super::synthetic::{built_in, gallery};
@@ -236,7 +235,7 @@ fn questions_come_in_their_order_and_a_whole_run_is_under_four_megabytes() {
 /// browser on the PATH.
 fn opened() -> Option<(TempDir, usize, Chromium)> {
     let Some(program) = installed() else {
-        let is_required = std::env::var_os("DISTKV_REQUIRE_BROWSER").is_some();
+        let is_required = super::are_programs_required();
         assert!(!is_required, "no browser ({}) on the PATH", BROWSERS.join(", "));
         eprintln!("NOTE: the report was not tried: no {} on the PATH", BROWSERS.join(", "));
         return None;

@@ -1,7 +1,7 @@
 //! Compiles the files of `paper` with pdflatex, in our documents and in those of users.
 //!
-//! Without pdflatex a test prints a note and passes, unless `DISTKV_REQUIRE_LATEX` is set (in CI).
-//! `.ci/run` lists the packages that the tests need.
+//! Without pdflatex a test prints a note and passes, unless `DISTKV_REQUIRE_EXTERNAL=1`.
+//! `scripts/install.sh` lists the packages that the tests need.
 
 use super::chapter::{drawn_as, with_sections};
 use super::lookup::write_paper;
@@ -60,7 +60,7 @@ impl Compiled {
 fn has_latex() -> bool {
     let is_installed = Command::new("pdflatex").arg("--version").output().is_ok();
     if !is_installed {
-        assert!(std::env::var_os("DISTKV_REQUIRE_LATEX").is_none(), "no pdflatex on the PATH");
+        assert!(!super::are_programs_required(), "no pdflatex on the PATH");
         eprintln!("NOTE: the paper was not compiled: no pdflatex on the PATH");
     }
     is_installed

@@ -12,3 +12,8 @@ mod language;
 mod latex;
 mod lookup;
 mod synthetic;
+
+/// True if a test must fail when a program that it needs is not installed.
+fn are_programs_required() -> bool {
+    std::env::var("DISTKV_REQUIRE_EXTERNAL").is_ok_and(|value| value == "1")
+}

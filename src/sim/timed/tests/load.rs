@@ -24,16 +24,25 @@ pub(super) const POLICIES: [(&str, (u8, u8)); 9] = [
     ("craft", (4, 2)),
 ];
 
-/// Runs the cases whose names have all `words` and those of `DISTKV_CASE`, two at a time, and fails
-/// with all that `shortfalls` returns.
+/// The two parts of a table of cases. Only the full checks have time for the second.
+#[derive(Clone, Copy, PartialEq, Eq)]
+pub(super) enum Policies {
+    Default,
+    Others,
+}
+
+/// Runs the cases of these `policies` whose names have all words of `DISTKV_CASE`, two at a time, and
+/// fails with all that `shortfalls` returns.
 pub(super) fn check_cases<Case: Send>(
     cases: Vec<(String, Case)>,
-    words: &str,
+    policies: Policies,
     shortfalls: impl Fn(&str, Case) -> Vec<String> + Sync,
 ) {
-    let words = format!("{words} {}", std::env::var("DISTKV_CASE").unwrap_or_default());
-    let is_wanted =
-        |name: &str| words.split_whitespace().all(|word| name.split(' ').any(|own| own == word));
+    let words = std::env::var("DISTKV_CASE").unwrap_or_default();
+    let is_wanted = |name: &str| {
+        name.starts_with("hybrid 3+2 ") == (policies == Policies::Default)
+            && words.split_whitespace().all(|word| name.split(' ').any(|own| own == word))
+    };
     let waiting = std::sync::Mutex::new(cases.into_iter().filter(|(name, _)| is_wanted(name)));
     let work = || {
         let next = || waiting.lock().unwrap().next();

@@ -3,7 +3,7 @@
 //! Each case prints one row of a table. `DISTKV_CASE` selects the cases whose names have all its words:
 //! `DISTKV_CASE='chain any' cargo test -p distkv-sim overload -- --include-ignored --nocapture`.
 
-use super::load::{Load, POLICIES, Setup, check_cases};
+use super::load::{Load, POLICIES, Policies, Setup, check_cases};
 use super::*;
 use distkv_core::kv::{Admin, Refusal};
 use distkv_core::types::{ReadFrom, WriteTo};
@@ -72,21 +72,21 @@ fn shortfalls(name: &str, setup: Setup) -> Vec<String> {
     missed
 }
 
-fn overload(words: &str) {
+fn overload(policies: Policies) {
     println!("{:62}      32     512", "Mbit/s of mixed values, by clients");
-    check_cases(cases(), words, shortfalls);
+    check_cases(cases(), policies, shortfalls);
 }
 
 #[test]
 #[ignore = "long"]
-fn the_default_policy_keeps_its_throughput() {
-    overload("hybrid 3+2 any");
+fn the_default_policy_keeps_its_throughput_on_every_route() {
+    overload(Policies::Default);
 }
 
 #[test]
 #[ignore = "long"]
-fn every_policy_keeps_its_throughput_on_every_route() {
-    overload("");
+fn every_other_policy_keeps_its_throughput_on_every_route() {
+    overload(Policies::Others);
 }
 
 #[test]

@@ -3,7 +3,7 @@
 //! Each case prints one row of a table. `DISTKV_CASE` selects the cases whose names have all its words:
 //! `DISTKV_CASE='chain any' cargo test -p distkv-sim recovery -- --include-ignored --nocapture`.
 
-use super::load::{Load, POLICIES, Setup, check_cases};
+use super::load::{Load, POLICIES, Policies, Setup, check_cases};
 use super::*;
 use distkv_core::kv::{Admin, Lag};
 use distkv_core::types::{ReadFrom, WriteTo};
@@ -149,23 +149,22 @@ fn shortfalls(name: &str, setup: Setup, disturbance: Disturbance) -> Vec<String>
     missed.map(|(_, what)| format!("{name}: {what}")).collect()
 }
 
-/// Runs the cases whose names have all `words`.
-fn recover(words: &str) {
+fn recover(policies: Policies) {
     let named = cases().into_iter().map(|case| (format!("{} {:?}", case.0, case.1), case));
     println!("{:62} healthy  outage  behind   after  stop  level", "puts a second, and seconds");
-    check_cases(named.collect(), words, |name, case| shortfalls(name, case.0, case.1));
+    check_cases(named.collect(), policies, |name, case| shortfalls(name, case.0, case.1));
 }
 
 #[test]
 #[ignore = "long"]
-fn the_default_policy_recovers_on_slow_links() {
-    recover("hybrid 3+2 10Mbit/s");
+fn the_default_policy_recovers_on_both_routes() {
+    recover(Policies::Default);
 }
 
 #[test]
 #[ignore = "long"]
-fn every_policy_recovers_on_both_routes() {
-    recover("");
+fn every_other_policy_recovers_on_both_routes() {
+    recover(Policies::Others);
 }
 
 #[test]

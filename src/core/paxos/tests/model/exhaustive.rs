@@ -1,4 +1,4 @@
-//! Every interleaving, with all rules kept. The small runs are in `scripts/check.sh`; the large
+//! Every interleaving, with all rules kept. The small runs are in `check.sh models`; the large
 //! ones are ignored by default, and print a line for this table (ballots: millions of states).
 //!
 //! | full copies and | 3 nodes | 4 nodes |
@@ -36,7 +36,7 @@ pub fn trace(
 }
 
 const ANY: u8 = SLOT | UNKNOWN | BYTES;
-/// The bound for the runs of `scripts/check.sh`. None of them comes near it.
+/// The bound for the small runs. None of them comes near it.
 const STATES_MAX: usize = 5_000_000;
 /// The bound for each large run, unless `DISTKV_MODEL_STEPS` sets another: about an hour,
 /// and 10 GB.

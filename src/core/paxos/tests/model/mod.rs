@@ -12,7 +12,7 @@
 //! leader decides with the last promise that it uses; promises that no decision uses are left out.
 //! Messages that no node can use any more are forgotten.
 //!
-//! The small runs are in `scripts/check.sh`. The large ones:
+//! The small runs are in `check.sh models`. The large ones:
 //! `cargo test --release -p distkv-core --features models model::exhaustive::full -- --ignored
 //! --nocapture --test-threads=1`, each up to `DISTKV_MODEL_STEPS` steps, those whose name contains
 //! `DISTKV_MODEL_RUN`; and `...::walks::full` likewise.

@@ -1,5 +1,5 @@
 //! Every interleaving, with all rules kept, and with the closing entry chosen by the old members
-//! alone. The small runs are in `scripts/check.sh`; the large ones are ignored by default, and
+//! alone. The small runs are in `check.sh models`; the large ones are ignored by default, and
 //! print a summary. What three ballots show is in `mutants`.
 
 use super::super::checking::{setting, visit};
@@ -45,7 +45,7 @@ pub fn trace(path: Vec<(State, Option<Action>)>) -> String {
 const REPLACE: Kind = Kind::Replace(3);
 const SHRINK: Kind = Kind::Shrink(4);
 const GROW: Kind = Kind::Grow(3);
-/// The bound for the runs of `scripts/check.sh`. None of them comes near it.
+/// The bound for the small runs. None of them comes near it.
 const STATES_MAX: usize = 5_000_000;
 
 #[test]
