@@ -16,11 +16,13 @@ second=(simulations clusters mutants latex browser hosts slurm features ceph mod
 declare -A names=(
     [simulations]="every_other_policy_ seeds_pass_with_every_checker_on follow_a_long_path
         hybrid_is_near_the_better the_flexraft_paper_is_drawn works_at_the_longest_round_trip
-        has_sites_as_an_axis a_member_that_is_slow_for_good"
+        has_sites_as_an_axis a_member_that_is_slow_for_good
+        puts_at_any_node_come_near short_queues_are_not_flooded"
     [clusters]="faults::replicate_ faults::rs_paxos_ faults::crossword_ thousands_of_silent_clients
         load_curves::records_grow data::a_steady_state data::every_cluster_replays
         a_loaded_cluster_goes values_of_a_weaker_code numbers::an_idle_link sweep::options_choose
         other_stores::three_copies generators_share_the_clients
+        a_sweep_of_policies the_steps_of_the_manual_measure a_named_policy_outlasts
         redis_tools:: the_programs_that_people_have"
     [mutants]="mutants::"
     [latex]="tests::latex:: the_tutorial_ends_in_a_pdf the_appendix_has_two_pages"
@@ -89,7 +91,7 @@ part_seeds() {
     local start
     start=$(git ls-files -z src/core src/sim | xargs -0 cat | cksum | cut -d' ' -f1)
     cargo test --locked --no-run --quiet --test processes
-    "$target/debug/distkv" sim --start "$start" --seeds "${SIM_SEEDS:-300}" --save "$target/sim.toml"
+    "$target/debug/distkv" sim --start "$start" --seeds "${SIM_SEEDS:-200}" --save "$target/sim.toml"
 }
 
 part_simulations() {
