@@ -142,6 +142,13 @@ fn the_operator_does_not_believe_a_deposed_leader() {
 }
 
 #[test]
+fn a_follower_gets_a_snapshot_while_a_group_is_open() {
+    // Seed 2231280388, shrunk. The follower needed a snapshot, no node began one within a group, and
+    // the group could not end without the follower.
+    pass_scenario(include_str!("scenarios/snapshot_within_a_group.toml"));
+}
+
+#[test]
 fn the_shortest_segments_give_back_their_unused_ends() {
     // It fails if segments of 64 KiB that are sealed early keep their whole length at rest.
     pass_scenario(include_str!("scenarios/short_segments_at_rest.toml"));

@@ -5,7 +5,7 @@
 //! in between discards them.
 //!
 //! Invariant: the staged writes are those of the slots after [`State::settled`], and have changed
-//! neither keys nor sessions. A snapshot has no place for them, so none begins while there are any.
+//! neither keys nor sessions. A snapshot is that of the settled slot, so it never waits for a group.
 
 use super::{Applied, Command, Execution, State};
 use crate::types::{Slot, ValueMeta};
@@ -15,6 +15,11 @@ impl State {
     /// incomplete, and the keys are those of this slot.
     pub const fn settled(&self) -> Slot {
         Slot(self.applied.0 - self.staged.len() as u64)
+    }
+
+    /// Returns the digest as it was at the settled slot.
+    pub(super) const fn settled_digest(&self) -> u64 {
+        if self.staged.is_empty() { self.digest } else { self.digest_before_staged }
     }
 
     /// Returns the next staged write that the last applied slot has executed or discarded.
@@ -37,6 +42,7 @@ impl State {
         match command.constraints.part {
             Some(_) if index > 0 && !is_next => Some(Applied::OutOfOrder),
             Some(part) if !part.is_last() => {
+                self.digest_before_staged = self.settled_digest();
                 self.staged.push((command.clone(), value.clone()));
                 Some(Applied::Staged)
             }
@@ -74,7 +80,7 @@ mod tests {
     use super::super::state::tests::{Log, OPEN, put};
     use super::*;
     use crate::kv::{Constraints, Operation, Part};
-    use crate::types::Bytes;
+    use crate::types::{Bytes, Reader, Writer};
 
     fn part(log: &mut Log, sequence: u64, index: u32, operation: Operation) -> Applied {
         let constraints = Constraints { after: None, part: Some(Part { index, count: 3 }) };
@@ -104,6 +110,33 @@ mod tests {
             assert_eq!(part(&mut log, 1, 2, put("b")), Applied::Counted { count: 2 });
             assert_eq!(settled(&mut log), [(before.0.0 + 1, is_first), (before.0.0 + 2, false)]);
             assert_eq!((log.state.settled(), versions(&log)), (log.state.applied(), vec![2, 4]));
+        }
+    }
+
+    #[test]
+    fn a_snapshot_within_a_group_leads_to_the_same_state() {
+        // The first group is abandoned, and the second is completed.
+        let parts = [(1, 0, "a"), (1, 1, "b"), (2, 0, "c"), (2, 1, "d"), (2, 2, "e")];
+        let after = |count: usize| {
+            let mut log = Log::new();
+            log.apply(0, 0, OPEN);
+            for (sequence, index, key) in &parts[..count] {
+                part(&mut log, *sequence, *index, put(key));
+            }
+            log
+        };
+        for (count, settled_count) in [(1, 0), (2, 0), (3, 2), (4, 2)] {
+            let mut to = Writer::new();
+            after(count).state.write_snapshot(&mut to);
+            let mut log = after(settled_count);
+            let mut from = Reader::new(to.finish().concat().into());
+            log.state = State::read_snapshot(&mut from).unwrap();
+            assert_eq!(log.state.applied(), Slot(1 + settled_count as u64));
+            for (sequence, index, key) in &parts[settled_count..] {
+                part(&mut log, *sequence, *index, put(key));
+            }
+            assert_eq!(log.state.digest(), after(parts.len()).state.digest(), "after {count}");
+            assert_eq!(versions(&log), [4, 5, 6]);
         }
     }
 

@@ -59,7 +59,7 @@ impl UnwrittenKeys {
 }
 
 impl State {
-    /// Appends the encoded state to `to`.
+    /// Appends the encoded state of the settled slot to `to`.
     pub fn write_snapshot(&self, to: &mut Writer) {
         self.write_head(to);
         for (key, entry) in self.after(None) {
@@ -71,9 +71,8 @@ impl State {
     /// Appends the first part of the encoded state to `to`, and returns its last part. The keys
     /// between the two come from [`Self::write_keys`], as they are now.
     pub(crate) fn begin_snapshot(&mut self, to: &mut Writer) -> Writer {
-        assert_eq!(self.settled(), self.applied, "a snapshot begins between groups");
         self.write_head(to);
-        self.unwritten = Some(UnwrittenKeys { slot: self.applied, ..UnwrittenKeys::default() });
+        self.unwritten = Some(UnwrittenKeys { slot: self.settled(), ..UnwrittenKeys::default() });
         let mut sessions = Writer::new();
         self.write_sessions(&mut sessions);
         sessions
@@ -130,8 +129,8 @@ impl State {
     }
 
     fn write_head(&self, to: &mut Writer) {
-        to.u64(self.applied.0);
-        to.u64(self.digest);
+        to.u64(self.settled().0);
+        to.u64(self.settled_digest());
         to.u32(count(self.keys.len()));
     }
 

@@ -102,6 +102,8 @@ pub struct State {
     pub(super) digest: u64,
     /// The first writes of a group whose last one is still to come.
     pub(super) staged: Vec<(Command, ValueMeta)>,
+    /// The digest before the first of them.
+    pub(super) digest_before_staged: u64,
     /// The staged writes that the last slot has executed or discarded.
     pub(super) newly_settled: VecDeque<(ValueMeta, Execution)>,
     /// True once the log has had a command that waits for all members to support it (rule 34).

@@ -87,7 +87,7 @@ impl IndexEncoder {
         let others: usize = first.iter().chain(&sessions).map(Bytes::len).sum();
         let bytes = others + state.bytes_of_keys() + DIGEST_BYTES;
         let mut encoder = Self {
-            slot: state.applied(),
+            slot: state.settled(),
             bytes,
             part_bytes,
             digest: Box::default(),

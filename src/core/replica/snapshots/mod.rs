@@ -253,17 +253,14 @@ impl Replica {
 
     fn is_snapshot_due(&self, now: Instant) -> bool {
         let (snapshots, limits) = (&self.snapshots, &self.config.cluster.limits);
-        let applied = self.state.applied();
-        if self.state.settled() < applied {
-            return false;
-        }
+        let settled = self.state.settled();
         if snapshots.installed > snapshots.begun {
             return true;
         }
-        if snapshots.begun > snapshots.durable || applied == snapshots.begun {
+        if snapshots.begun > snapshots.durable || settled == snapshots.begun {
             return false;
         }
-        let since = applied.0 - snapshots.begun.0;
+        let since = settled.0 - snapshots.begun.0;
         let keys = self.state.key_count();
         let index_bytes = keys * RECORD_BYTES;
         let pause = || REST.max(Duration::from_micros(keys * REST_MICROS_PER_KEY));
@@ -289,7 +286,7 @@ impl Replica {
         let (epochs, skipped) = (self.paxos.applied_epochs(), self.snapshots.skipped);
         let part_bytes = self.config.cluster.limits.page_bytes.max(PART_BYTES_MIN);
         let encoder = IndexEncoder::new(epochs, skipped, &mut self.state, part_bytes);
-        let (slot, bytes, count) = (self.state.applied(), encoder.bytes(), encoder.parts());
+        let (slot, bytes, count) = (self.state.settled(), encoder.bytes(), encoder.parts());
         let large_bytes = self.config.cluster.limits.index_bytes;
         if bytes >= large_bytes {
             self.notices.push_back(format!(

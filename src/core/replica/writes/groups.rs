@@ -63,7 +63,7 @@ impl Replica {
     }
 
     /// Proposes a no-op after a group that will not be completed, such as one of an earlier leader.
-    /// Until the next write, no node could otherwise take an index snapshot.
+    /// Until the next write, no index snapshot could otherwise cover its slots.
     pub(super) fn close_abandoned_group(&mut self, now: Instant) {
         let (writes, applied) = (&self.writes, self.state.applied());
         if self.state.settled() < applied

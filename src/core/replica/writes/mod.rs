@@ -387,10 +387,8 @@ impl Replica {
             let slot = meta.slot();
             let execution =
                 self.state.apply(&meta).unwrap_or_else(|error| panic!("{slot}: {error}"));
-            let mut ends_group = false;
             while let Some((staged, execution)) = self.state.poll_settled() {
                 self.settle(&staged, Some(execution));
-                ends_group = true;
             }
             if self.state.settled() == slot {
                 self.settle(&meta, execution);
@@ -400,10 +398,6 @@ impl Replica {
             self.answer_entered(now, &meta, execution);
             if self.config.is_observed {
                 self.executed.push_back(Executed { meta, execution });
-            }
-            // Under load, the next group may begin before this loop ends.
-            if ends_group {
-                self.advance_snapshots(now);
             }
         }
     }
