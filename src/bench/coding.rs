@@ -79,8 +79,8 @@ impl CodingLoad {
     ) -> Option<(u64, f64)> {
         let Self { coder, library, code, payload, shards, buffers } = self;
         let (held, library) = (survivors(*code), library.as_mut());
-        let mut out = Vec::from_iter(buffers.iter_mut().map(Vec::as_mut_slice));
-        let bytes = Vec::from_iter(shards.iter().map(|shard| &shard.bytes[..]));
+        let mut out: Vec<_> = buffers.iter_mut().map(Vec::as_mut_slice).collect();
+        let bytes: Vec<_> = shards.iter().map(|shard| &shard.bytes[..]).collect();
         match work {
             CodingWork::Encode => timed(time, cancel, || coder.encode(black_box(payload))),
             CodingWork::Decode => {
@@ -94,7 +94,7 @@ impl CodingLoad {
             CodingWork::LibraryDecode => {
                 let (library, out) = (library.expect(HAS_LIBRARY), &mut out[..held.start]);
                 let shard = |index: usize| held.contains(&index).then_some(bytes[index]);
-                let present = Vec::from_iter((0..bytes.len()).map(shard));
+                let present: Vec<_> = (0..bytes.len()).map(shard).collect();
                 let lost = ShardSet::first(lost_count(*code).into());
                 timed(time, cancel, || library.recover(black_box(&present), lost, out))
             }

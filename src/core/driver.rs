@@ -227,7 +227,7 @@ impl<D: Disk> NodeDriver<D> {
             return false;
         }
         // Peers would take the silence of a long wait for a queue on the link, or for a failure. Any
-        // sync may turn out long, and beside a long round trip, waking a thread costs nothing either.
+        // sync may be slow, and waking a thread is negligible compared with a long round trip.
         if self.sync_took >= LONG_SYNC || self.replica.has_far_member() {
             return false;
         }

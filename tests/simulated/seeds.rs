@@ -143,8 +143,7 @@ fn the_operator_does_not_believe_a_deposed_leader() {
 
 #[test]
 fn a_follower_gets_a_snapshot_while_a_group_is_open() {
-    // Seed 2231280388, shrunk. The follower needed a snapshot, no node began one within a group, and
-    // the group could not end without the follower.
+    // Seed 2231280388, shrunk. The group cannot end without the follower, which needs a snapshot.
     pass_scenario(include_str!("scenarios/snapshot_within_a_group.toml"));
 }
 

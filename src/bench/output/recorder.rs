@@ -127,7 +127,9 @@ impl Target for RecordedTarget<'_> {
         let known = ended.len();
         self.target.wait(ended, deadline)?;
         if let Some(recorder) = &mut self.recorder {
-            ended[known..].iter().for_each(|one| recorder.end(one));
+            for completion in &ended[known..] {
+                recorder.end(completion);
+            }
         }
         Ok(())
     }

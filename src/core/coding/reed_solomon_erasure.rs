@@ -47,8 +47,8 @@ impl<F: Field<Elem = u8>> ErasureCode for Library<F> {
     }
 
     fn recover(&mut self, present: &[Option<&[u8]>], lost: ShardSet, out: &mut [&mut [u8]]) {
-        // The library wants to write to all shards, and copying them would add half to its time. So it
-        // reconstructs from unit vectors instead, which gives the factors of each lost shard.
+        // The library requires mutable shards, and copying them would double the time. Reconstructing
+        // from unit vectors yields the coefficients of each lost shard, which are applied below.
         let n = present.len();
         let mut rows = vec![0; n * n];
         let mut units = PerShard::new();
